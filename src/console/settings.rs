@@ -4,6 +4,7 @@ mod commands;
 mod keys;
 mod list;
 mod parts;
+mod retention;
 
 use askama::Template;
 use conclave_cluster::state::View;
@@ -31,12 +32,15 @@ use commands::{Form, InputError, restoring};
 use keys::KeyRow;
 use parts::{KEYS, MFA, OPENID, TABS};
 pub(super) use parts::{Known, Part};
+use retention::PendingRetention;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/settings", permission::READ_SETTINGS => open),
         page!(POST "/console/{account}/settings/{part}", permission::WRITE_SETTINGS => save, part),
         page!(POST "/console/{account}/settings/{part}/restore", permission::WRITE_SETTINGS => restore, part),
+        page!(POST "/console/{account}/retention/confirm", by_apply => retention::confirm),
+        page!(POST "/console/{account}/retention/cancel", permission::WRITE_SETTINGS => retention::cancel),
         page!(POST "/console/{account}/signing-keys/replace", by_apply => keys::rotate),
         page!(GET "/console/{account}/signing-keys/revoke", permission::WRITE_KEYS => keys::ask_to_revoke),
         page!(POST "/console/{account}/signing-keys/revoke", by_apply => keys::revoke),
@@ -59,6 +63,7 @@ struct SettingsPage {
     own_mfa: Option<OwnMfa>,
     /// Missing on other tabs, and if there is nothing to report.
     app_passwords: Option<WithoutMfa>,
+    pending_retention: Option<PendingRetention>,
 }
 
 /// The form of a [`Part`].
@@ -141,6 +146,7 @@ fn show(page: &Page<'_>, rows: &View, tab: &str, rejected: Option<(Part, &Reject
         may_rotate: page.holds(permission::WRITE_KEYS)?,
         own_mfa: if tab == MFA { own_mfa(page, rows)? } else { None },
         app_passwords: if tab == MFA { count_app_passwords(page, rows)? } else { None },
+        pending_retention: if tab == Part::Retention.tab() { PendingRetention::read(page)? } else { None },
     };
     page.render(Rejected::status(rejected.map(|(_, rejected)| rejected)), &template)
 }

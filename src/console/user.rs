@@ -55,7 +55,7 @@ use identities::Identities;
 use memberships::Groups;
 use parts::{Button, Devices, Factors, Profile, Sessions};
 use powers::Powers;
-use recovery::CredentialAuthors;
+use recovery::{CredentialAuthors, UnconfirmedMfa};
 use removal::Leaving;
 use why::Why;
 
@@ -125,6 +125,7 @@ struct UserPage {
     leaving: Option<Leaving>,
     why: Option<Why>,
     authors: Option<CredentialAuthors>,
+    unconfirmed_mfa: Option<UnconfirmedMfa>,
     actions: Actions,
     profile: Profile,
     legacy_id: Option<String>,
@@ -341,6 +342,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         leaving,
         why,
         authors: CredentialAuthors::new(&about)?,
+        unconfirmed_mfa: UnconfirmedMfa::new(&about)?,
         profile: Profile::new(&about)?,
         legacy_id: legacy_id::of(page.view, page.account, user)?,
         factors: Factors::new(&about)?,

@@ -184,7 +184,7 @@ async fn whoever_was_away_for_too_long_is_told_which_records_are_gone() {
     let known = account.ask(&client, 0, "GET", "/audit").await.is(200);
     let last = format!("1-{}", &known.items()[0]["hash"].as_str().unwrap()[..8]);
 
-    clock.pass(Duration::from_hours(48));
+    clock.pass(Duration::from_hours(8 * 24));
     let token = account.sign_in(&client, 0, &account.email, PASSWORD).await.is(200).text("access_token");
     let mut feed = Feed::open(prepared.http[0], &account.at("/events"), &token, Some(&last)).await;
     let (gap, next) = (feed.event().await.unwrap(), feed.event().await.unwrap());

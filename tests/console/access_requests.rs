@@ -174,3 +174,27 @@ async fn an_eligible_user_is_marked_and_keeps_the_input_while_verifying_a_factor
     submit(&mut ann, &page, "factor", &[("code", &phone.code(1))]).await;
     kept.form(&group).submit(&mut ann).await.says("Active: AWS").says("Incident");
 }
+
+#[tokio::test]
+async fn the_page_of_a_group_warns_until_strict_mfa_is_on() {
+    const WARNING: &str = "Strict MFA is off";
+
+    let world = World::new();
+    let account = world.account().await;
+    let group = create_aws(&world, &account).await;
+    account.send(&world, 0, "POST", "/groups", json!({"name": "Staff"})).await.is(201);
+    let just_in_time =
+        json!({"requests": {"eligible": ["Staff"], "approval": false, "max_duration_s": 3_600}});
+    account.send(&world, 0, "PATCH", "/groups/AWS", just_in_time.clone()).await.is(200);
+
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    ada.get(&format!("/groups/{group}")).await.says(WARNING);
+    let form = ada.get(&format!("/groups/{group}/requests")).await.form("/requests");
+    let saved =
+        form.with(&[("eligible", "Staff"), ("strict_mfa", "true")]).submit(&mut ada).await.says("were saved");
+    assert!(!saved.text.contains(WARNING));
+
+    // A program that does not know the field leaves it on.
+    let changed = account.send(&world, 1, "PATCH", "/groups/AWS", just_in_time).await.is(200);
+    assert_eq!(changed.json["requests"]["strict_mfa"], true);
+}

@@ -132,3 +132,35 @@ async fn an_application_is_told_only_the_shared_ones_of_the_nested_groups() {
         }
     }
 }
+
+/// The client is confidential, so its refreshes write nothing unless they bring new claims.
+#[tokio::test]
+async fn a_session_ends_on_every_node_with_a_group_that_a_refresh_has_claimed() {
+    for (has_opted_in, is_temporary) in [(false, false), (false, true), (true, false)] {
+        let world = World::new();
+        let account = world.account().await;
+        account.user(&world, "gus", &[]).await;
+        let application = Application::make(&world, &account).await;
+        let settings = json!({"groups_claim": "groups", "revoke_on_lost_claims": has_opted_in});
+        account.send(&world, 0, "PATCH", &format!("/clients/{}", application.id), settings).await.is(200);
+
+        let mut browser = Browser::new(&world);
+        application.sign_in(&mut browser, "gus").await;
+        let back =
+            browser.go("GET", &application.request(&[("scope", "openid groups")]), &[]).await.unwrap_err();
+        let refresh = application.redeem(1, &code_in(&back)).await.is(200).text("refresh_token");
+
+        account.send(&world, 0, "POST", "/groups", json!({"name": "Prod"})).await.is(201);
+        let member =
+            json!({"member": "users/gus", "expires_at": is_temporary.then_some("2099-01-01T00:00:00Z")});
+        account.send(&world, 0, "POST", "/groups/Prod/members", member).await;
+        let access = application.refresh(2, &refresh).await.is(200).text("access_token");
+        assert_eq!(claims(&access)["groups"], json!(["Prod"]));
+
+        account.ask(&world, 0, "DELETE", "/groups/Prod/members/users/gus").await.is(200);
+        for node in 0..3 {
+            let is_active = application.introspect(node, &access).await.is(200).json["active"] == true;
+            assert_eq!(is_active, !has_opted_in && !is_temporary, "{has_opted_in} {is_temporary}");
+        }
+    }
+}

@@ -98,6 +98,12 @@ const EVENTS: &[Event] = &[
     Event::new("openid-settings.update", "OIDC settings or branding changed", "settings")
         .done("{actor} changed the {topic} | {actor} changed the OIDC settings: {changes} | {actor} changed the OIDC settings")
         .changes(),
+    Event::new("retention.announce", "Shorter audit retention requested", "alert")
+        .target("settings")
+        .done("{actor} requested a shorter retention of the audit log"),
+    Event::new("retention.confirm", "Shorter audit retention confirmed", "alert")
+        .target("settings")
+        .done("{actor} confirmed the shorter retention of the audit log"),
     Event::new("settings.update", "Settings changed", "settings")
         .target("settings")
         .done("{actor} changed the {topic} | {actor} changed the settings: {changes} | {actor} changed the settings")

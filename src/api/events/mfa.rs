@@ -33,6 +33,9 @@ const EVENTS: &[Event] = &[
     Event::new("factor.reset", "MFA reset", "shield")
         .target("user/ID")
         .done("{actor} reset the MFA of {other} | {actor} reset their MFA"),
+    Event::new("factor.warn", "MFA set up with only a password", "alert")
+        .target("user/ID")
+        .done("{user} can activate a group, and set up MFA with only a password"),
     Event::new("factor-code.request", "Verification code requested", "shield")
         .target("user/ID")
         .done("{user} requested a verification code by email"),

@@ -114,6 +114,7 @@ impl Pause {
             Lapse::Denied(Denial::NotAdmitted(_) | Denial::Policy(..))
             | Lapse::Ended
             | Lapse::TenantRemoved
+            | Lapse::ClaimLost
             | Lapse::ClientChanged => Self::AccessDenied,
         }))
     }

@@ -119,6 +119,10 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     withhold_scopes: Option<bool>,
+    /// Whether a session ends when its user loses any group or role that its claims have named.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    revoke_on_lost_claims: Option<bool>,
     /// Whether the client's URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -154,6 +158,7 @@ impl OptionsView {
             always_scopes: unless_empty(texts(&integration.always_scopes)),
             refresh_idle_seconds: integration.refresh_idle.map(Lifetime::seconds),
             withhold_scopes: options.withholds_scopes.then_some(true),
+            revoke_on_lost_claims: options.revokes_on_lost_claims.then_some(true),
             allow_http: integration.allows_http.then_some(true),
             recipe: integration.recipe.as_ref().map(ToString::to_string),
             contact_url: options.contact_url.as_ref().map(ToString::to_string),

@@ -13,7 +13,7 @@ use super::{Api, Operation, end_dates, location, route};
 use crate::app::App;
 use crate::app::permit::ReadGroups;
 use crate::call::bad_id;
-use crate::domain::access_request::{self, AccessRequestCommand};
+use crate::domain::access_request::AccessRequestCommand;
 use crate::domain::authority::permission;
 use crate::domain::group::ldap_name::LdapNames;
 use crate::domain::group::{self, Group, GroupChanges, GroupCommand, NewGroup, nested};
@@ -140,7 +140,7 @@ impl GroupView {
             managed_by: directory::groups::manager_of(rows, account, group.id)?.map(UuidText::new),
             warning: (!has_own_name).then(|| LDAP_WARNING.to_owned()),
             expires_at: None,
-            requests: access_request::settings::of(rows, account, group.id)?.as_ref().map(RequestsField::new),
+            requests: RequestsField::read(rows, account, group.id)?,
         })
     }
 
@@ -296,18 +296,20 @@ async fn parse_requests(
     by: &Writer<WriteGroups>,
     group: GroupId,
     field: &Patch<RequestsField>,
-) -> Result<Option<Action>, Problem> {
-    let settings = match field {
-        Patch::Keep => return Ok(None),
-        Patch::Remove => None,
-        Patch::Set(field) => {
-            let rows = by.read_rows().await?;
-            // The manager of this group must not learn which others exist.
-            by.caller.require(&rows, permission::WRITE_GROUPS)?;
-            Some(field.parse(&rows, by.account())?)
-        }
+) -> Result<Vec<Action>, Problem> {
+    let configure = |settings| Action::AccessRequest(AccessRequestCommand::Configure { group, settings });
+    let field = match field {
+        Patch::Keep => return Ok(Vec::new()),
+        Patch::Remove => return Ok(vec![configure(None)]),
+        Patch::Set(field) => field,
     };
-    Ok(Some(Action::AccessRequest(AccessRequestCommand::Configure { group, settings })))
+
+    let rows = by.read_rows().await?;
+    // The manager of this group must not learn which others exist.
+    by.caller.require(&rows, permission::WRITE_GROUPS)?;
+    let mut actions = vec![configure(Some(field.parse(&rows, by.account())?))];
+    actions.extend(field.change_strict_mfa(&rows, by.account(), group));
+    Ok(actions)
 }
 
 async fn remove(by: Writer<WriteGroups>, group: &str) -> Result<NoContent, Problem> {

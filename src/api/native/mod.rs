@@ -74,6 +74,7 @@ mod registration;
 mod reopening;
 mod reports;
 mod resources;
+mod retention;
 mod roles;
 mod saml_keys;
 mod service_accounts;

@@ -1,20 +1,23 @@
 //! Settings of an account.
 
-use serde::de::IntoDeserializer;
+use serde::de::{IgnoredAny, IntoDeserializer};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
 use super::alerts::{AlertsPatch, AlertsRule};
 use super::passwords::PasswordsRule;
-use super::{Operation, route};
+use super::retention::{PendingRetention, RetentionRule};
+use super::{Api, Operation, route};
+use crate::app::App;
 use crate::app::permit::ReadSettings;
 use crate::domain::alert::{self, AlertSettings};
+use crate::domain::audit::TrailCommand;
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
 use crate::domain::self_service::{self};
 use crate::domain::session::limits::{self, SessionLimits};
-use crate::domain::settings::{self, Registration, Retention, Settings, SettingsChanges};
+use crate::domain::settings::{self, Registration, Settings, SettingsChanges};
 use crate::domain::sign_in::{self, Demand, Kind, SignInPolicy, SignInSetting};
 use crate::domain::status_list::{self, StatusListCommand};
 use crate::domain::user::deleted_logins;
@@ -110,8 +113,12 @@ pub(super) struct SettingsView {
     /// Whether the username and email address of a deleted user are kept for the retention period of the audit log, so
     /// that the log still shows and finds the user.
     keep_deleted_logins: bool,
-    /// The retention of the audit log.
+    /// The retention of the audit log, as it was last set.
     retention: RetentionRule,
+    /// Only while a shorter `retention` does not apply yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pending_retention: Option<PendingRetention>,
 }
 
 /// The changes. `null` restores a default.
@@ -227,10 +234,19 @@ pub(super) struct SettingsPatch {
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
     confirm: bool,
-    /// The retention of the audit log.
+    /// The retention of the audit log. A shorter one is announced to the administrators, and applies 7 days later if a holder of
+    /// `*` has set or confirmed it.
     #[serde(default)]
     #[schema(value_type = Option<RetentionRule>)]
     retention: Patch<RetentionRule>,
+    /// Confirms the shorter `retention` in this request, which somebody else has set. It requires `*`.
+    #[serde(default, deserialize_with = "or_default")]
+    #[schema(required = false)]
+    confirm_retention: bool,
+    /// Ignored, so that a program can send back what it has read.
+    #[serde(default, rename = "pending_retention")]
+    #[schema(ignore)]
+    _pending_retention: IgnoredAny,
 }
 
 /// The lockout policy: how many wrong passwords lock a user out, and for how long.
@@ -291,18 +307,6 @@ enum WrittenKind {
     Unknown,
 }
 
-/// The retention of the audit log.
-#[derive(Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct RetentionRule {
-    /// Seconds for which changes and sign-ins are retained: at least 86400, by default 400 days.
-    #[schema(minimum = 86_400)]
-    acts_for_s: u64,
-    /// How many permission checks are retained: at most 1,000,000, by default 10,000.
-    #[schema(maximum = 1_000_000)]
-    checks: u64,
-}
-
 impl SettingsView {
     fn of(rows: &dyn Read, account: AccountId) -> Result<Self, Rejection> {
         let settings = settings::of(rows, account)?;
@@ -343,10 +347,8 @@ impl SettingsView {
             strict_offboarding: sign_in::has_strict_offboarding(rows, account)?,
             keep_deleted_logins: deleted_logins::are_kept(rows, account)?,
             status_lists: status_list::is_enabled(rows, account)?,
-            retention: RetentionRule {
-                acts_for_s: settings.retention.acts.seconds(),
-                checks: settings.retention.checks,
-            },
+            retention: settings.retention.into(),
+            pending_retention: None,
         })
     }
 }
@@ -355,6 +357,7 @@ impl SettingsPatch {
     pub(super) fn actions(self, rows: &dyn Read, account: AccountId) -> Result<Vec<Action>, Problem> {
         let mut is_strict = self.strict_delegation.or(false);
         let mut keeps_logins = self.keep_deleted_logins.or(false);
+        let confirms_retention = self.confirm_retention;
         let mut has_lists = self.status_lists.or(false);
         let (settings, mut sign_in) =
             self.parse(&sign_in::of(rows, account)?, alert::settings(rows, account)?)?;
@@ -401,6 +404,11 @@ impl SettingsPatch {
         actions.extend(is_strict.map(|is_on| Action::Delegation(DelegationCommand::SetStrict(is_on))));
         actions.extend(has_lists.map(|is_on| Action::StatusList(StatusListCommand::SetEnabled(is_on))));
         actions.extend(keeps_logins.map(|is_on| Action::from(DeletionCommand::KeepLogins(is_on))));
+        if confirms_retention {
+            let missing =
+                Rejection::invalid("confirm_retention", "requires the `retention` that it confirms");
+            actions.push(Action::Trail(TrailCommand::ConfirmRetention(settings.retention.ok_or(missing)?)));
+        }
         if actions.is_empty() || settings != SettingsChanges::default() {
             actions.insert(0, Action::ChangeSettings(settings));
         }
@@ -450,15 +458,12 @@ impl SettingsPatch {
         let lockout = |rule: LockoutRule| {
             Ok(Lockout { failures: rule.failures, lock_for: Lifetime::from_secs(rule.lock_for_s) })
         };
-        let retention = |rule: RetentionRule| {
-            Ok(Retention { acts: Lifetime::from_secs(rule.acts_for_s), checks: rule.checks })
-        };
         let settings = SettingsChanges {
             passwords: self.passwords.try_map(PasswordsRule::parse)?.or(new.passwords),
             lockout: self.lockout.try_map(lockout)?.or(new.lockout),
             strict_users: self.strict_users.or(new.strict_users),
             registration: self.registration.try_map(RegistrationRule::parse)?.or(new.registration),
-            retention: self.retention.try_map(retention)?.or(new.retention),
+            retention: self.retention.try_map(|rule| Ok(rule.into()))?.or(new.retention),
         };
         Ok((settings, sign_in.into_iter().flatten().collect()))
     }
@@ -540,9 +545,9 @@ impl RegistrationRule {
     }
 }
 
-async fn show(by: Reader<ReadSettings>) -> Result<Tagged<SettingsView>, Problem> {
+async fn show(by: Reader<ReadSettings>, api: &Api) -> Result<Tagged<SettingsView>, Problem> {
     let Reader { signed, permit } = &by;
-    shown(permit.rows(), permit.account(), signed.rows.revision())
+    shown(&api.app, permit.rows(), permit.account(), signed.rows.revision())
 }
 
 async fn change(
@@ -552,7 +557,7 @@ async fn change(
     let patch = body.parse()?;
     let action = atomically(patch.actions(&by.read_rows().await?, by.account())?);
     let done = by.execute_on(Resource::Settings, action).await?;
-    shown(&done.view, by.account(), done.revision)
+    shown(&by.app, &done.view, by.account(), done.revision)
 }
 
 /// Refuses a rule that would lock users out, or that names a role that does not exist.
@@ -576,9 +581,10 @@ pub(super) fn view(rows: &dyn Read, account: AccountId) -> Result<SettingsView, 
     SettingsView::of(rows, account)
 }
 
-fn shown(rows: &View, account: AccountId, revision: u64) -> Result<Tagged<SettingsView>, Problem> {
+fn shown(app: &App, rows: &View, account: AccountId, revision: u64) -> Result<Tagged<SettingsView>, Problem> {
     let tag = Resource::Settings.revision(rows, account)?;
-    Ok(Tagged::new(revision, tag, &view(rows, account)?))
+    let pending_retention = PendingRetention::read(app, rows, account)?;
+    Ok(Tagged::new(revision, tag, &SettingsView { pending_retention, ..view(rows, account)? }))
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@ use crate::domain::authority::permission;
 use crate::domain::credential::origin;
 use crate::domain::effective::preview::{self, Preview, Privilege};
 use crate::domain::openid::client::ClientId;
+use crate::domain::user::deleted_logins;
 use crate::domain::{AccessRequestId, Action, Principal, Rejection, Timestamp, group};
 
 #[derive(Clone, Debug)]
@@ -167,7 +168,7 @@ impl RequestReader {
             expires_at: end.map(|end| self.app.date_of(&self.rows, end)),
             is_active: request.is_active(&self.rows, account)?,
             is_removed,
-            removed_at: request.grant.as_ref().and_then(|grant| grant.removed_at).filter(|_| is_removed),
+            removed_at: request.removed_at().filter(|_| is_removed),
             may_decide: false,
             request,
         })
@@ -255,6 +256,14 @@ impl RequestReader {
     }
 
     fn name_principal(&self, principal: Principal) -> Result<NamedPrincipal, Rejection> {
-        NamedPrincipal::read(&self.newest, self.caller.account(), principal)
+        let account = self.caller.account();
+        let mut named = NamedPrincipal::read(&self.newest, account, principal)?;
+        if let (Principal::User(user), None) = (principal, &named.login)
+            && self.is_auditor()?
+        {
+            named.login =
+                deleted_logins::find(&self.newest, account, user)?.map(|kept| kept.login().to_owned());
+        }
+        Ok(named)
     }
 }

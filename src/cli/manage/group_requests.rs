@@ -44,11 +44,14 @@ pub(crate) struct SettingsArgs {
     /// Whether a manager must approve. If not, users activate the group themselves, with MFA. At first it is true.
     #[arg(long, value_name = "BOOL")]
     approval: Option<bool>,
+    /// Whether an activation ends sessions without MFA, and rejects a factor that was set up with only a password.
+    #[arg(long, value_name = "BOOL")]
+    strict_mfa: Option<bool>,
 }
 
 pub(super) const EXAMPLES: &str = "Examples:
   conclave group requests set 'AWS developers' --eligible Engineering --max-duration 30d
-  conclave group requests set 'Emergency admins' --eligible Security --max-duration 1h --approval false";
+  conclave group requests set 'Emergency admins' --eligible Security --max-duration 1h --approval false --strict-mfa true";
 
 pub(super) async fn run(api: &mut Connection, command: GroupRequestsCommand) -> Result<(), Failure> {
     match command {
@@ -80,15 +83,17 @@ async fn show(api: &mut Connection, name: &str) -> Result<(), Failure> {
     }
     names.sort();
 
-    print::pairs(&[
+    let mut pairs = vec![
         ("eligible", if names.is_empty() { text(settings, "eligible") } else { names.join(", ") }),
         ("approval", text(settings, "approval")),
         ("max duration", format_seconds(settings, "max_duration_s")),
-    ])
+    ];
+    pairs.extend(settings.get("strict_mfa").map(|is_on| ("strict MFA", plain(is_on))));
+    print::pairs(&pairs)
 }
 
 async fn set(api: &mut Connection, args: SettingsArgs) -> Result<(), Failure> {
-    let SettingsArgs { group, eligible, everyone, max_duration, approval } = args;
+    let SettingsArgs { group, eligible, everyone, max_duration, approval, strict_mfa } = args;
     let id = groups::id(api, &group).await?;
     let response = api.response(get(&["groups", &id])).await?;
     let current = response.json().map_err(|error| api.failure(&error))?;
@@ -103,7 +108,13 @@ async fn set(api: &mut Connection, args: SettingsArgs) -> Result<(), Failure> {
         return Err(BadInput(problem.to_owned()).into());
     }
 
-    let body = json!({"requests": {"eligible": eligible, "approval": approval, "max_duration_s": longest}});
+    let mut fields = vec![
+        ("eligible", json!(eligible)),
+        ("approval", json!(approval)),
+        ("max_duration_s", json!(longest)),
+    ];
+    fields.extend(strict_mfa.map(|is_on| ("strict_mfa", json!(is_on))));
+    let body = json!({"requests": Value::from_iter(fields)});
     let message = if approval {
         format!("Users can now request {group}")
     } else {

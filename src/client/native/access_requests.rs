@@ -37,6 +37,10 @@ pub struct GroupRequests {
     pub approval: bool,
     /// The longest membership: from 5 minutes to a year, or to 24 hours without approval.
     pub max_duration_s: u64,
+    /// Whether an activation ends sessions without MFA, and rejects a factor that was set up with only a password. In a change,
+    /// `None` keeps it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub strict_mfa: Option<bool>,
 }
 
 /// The users who may request a group.
@@ -227,7 +231,7 @@ impl GroupRequests {
     /// Requests that require approval.
     #[must_use]
     pub fn new(eligible: EligibleUsers, max_duration: Duration) -> Self {
-        Self { eligible, approval: true, max_duration_s: max_duration.as_secs() }
+        Self { eligible, approval: true, max_duration_s: max_duration.as_secs(), strict_mfa: None }
     }
 }
 

@@ -51,6 +51,9 @@ pub struct ApplicationOptions {
     /// Whether dynamic clients get none of its scopes, even if it is only an API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withhold_scopes: Option<bool>,
+    /// Whether a session ends when its user loses any group or role that its claims have named.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revoke_on_lost_claims: Option<bool>,
     /// Whether its URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_http: Option<bool>,

@@ -45,6 +45,7 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
     fields.retain(|field| field.name != proxy::SENDS_ADDRESS.name || level >= level::ACCESS_POLICIES);
     fields.retain(|field| field.name != CONTACT_URL.name || level >= level::CONTACT_URLS);
     fields.retain(|field| field.name != WITHHOLD_SCOPES.name || level >= level::EARLIER_DEFAULTS);
+    fields.retain(|field| field.name != REVOKE_ON_LOST_CLAIMS.name || level >= level::CLAIMED_GRANTS);
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
 
     if is_fapi {
@@ -99,7 +100,7 @@ const FIXED_BY_FAPI: [&str; 8] = [
     compatibility::REDIRECT_PREFIXES.name,
 ];
 
-const ALL: [(Tab, Field); 57] = [
+const ALL: [(Tab, Field); 58] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -115,6 +116,7 @@ const ALL: [(Tab, Field); 57] = [
     (Tab::Tokens, ACCESS_TOKEN_SECONDS),
     (Tab::Tokens, REFRESH_TOKEN_SECONDS),
     (Tab::Tokens, REFRESH_IDLE_SECONDS),
+    (Tab::Tokens, REVOKE_ON_LOST_CLAIMS),
     (Tab::Tokens, ALGORITHM),
     (Tab::Tokens, GROUPS_CLAIM),
     (Tab::Tokens, ID_TOKEN_CLAIMS),
@@ -282,6 +284,12 @@ const ALGORITHM: Field = Field::new(
     "Signing algorithm",
     Choice(&[("RS256", "RS256"), ("ES256", "ES256")]),
     "ES256 is faster to sign, but not every library accepts it.",
+);
+const REVOKE_ON_LOST_CLAIMS: Field = Field::new(
+    "revoke_on_lost_claims",
+    "Sign out users who lose a group or role",
+    FLAG,
+    "If their claims have named it. A membership with an end date always does that.",
 );
 const GROUPS_CLAIM: Field = Field::new(
     "groups_claim",

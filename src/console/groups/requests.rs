@@ -12,10 +12,13 @@ use crate::controls::duration;
 use crate::domain::access_request::settings::{
     self, MAX_ACTIVATION, MAX_DURATION, MAX_ELIGIBLE, MIN_DURATION,
 };
-use crate::domain::access_request::{AccessRequestCommand, Eligible, RequestSettings};
+use crate::domain::access_request::{AccessRequestCommand, Eligible, RequestSettings, is_eligible};
 use crate::domain::authority::permission;
+use crate::domain::factor::unconfirmed;
 use crate::domain::group::Group;
-use crate::domain::{Action, GroupId, Lifetime, Principal, Rejection, Resource, delegation, end_date};
+use crate::domain::{
+    Action, GroupId, Lifetime, Principal, Rejection, Resource, UserId, delegation, end_date, level,
+};
 use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
@@ -37,6 +40,9 @@ pub(super) struct Terms {
     /// `None` if no approval is required.
     pub(super) approvers: Option<String>,
     pub(super) max_duration: String,
+    pub(super) has_strict_mfa: bool,
+    /// The eligible users who have set up MFA with only a password.
+    pub(super) unconfirmed: Vec<(UserId, String)>,
 }
 
 #[derive(Template)]
@@ -59,6 +65,7 @@ struct SettingsInput {
     #[serde(skip)]
     eligible: Vec<String>,
     approval: Option<String>,
+    strict_mfa: Option<String>,
     #[serde(default)]
     max_duration: String,
 }
@@ -78,6 +85,8 @@ const ELIGIBLE: PickerField = PickerField::new(
     "Members of the groups inside them are eligible too.",
 );
 const USUAL_MAXIMUM_S: u64 = 8 * 3_600;
+/// The most users of the account that the panel looks at.
+const MAX_UNCONFIRMED: usize = 200;
 const CONFLICT: &str =
     "Someone else has changed this group in the meantime. Save again to replace their request settings.";
 
@@ -97,6 +106,8 @@ impl RequestsPanel {
             },
             approvers: stored.needs_approval.then(|| describe_approvers(page, group)).transpose()?,
             max_duration: duration::format(stored.max_duration.seconds()),
+            has_strict_mfa: settings::has_strict_mfa(page.view, page.account, group),
+            unconfirmed: if stored.needs_approval { Vec::new() } else { list_unconfirmed(page, group)? },
         };
         Ok(Some(Self { terms: Some(terms), may_edit }))
     }
@@ -119,17 +130,20 @@ impl SettingsForm {
 }
 
 impl SettingsInput {
-    fn of(stored: Option<&RequestSettings>, revision: u64) -> Self {
+    fn of(stored: Option<&RequestSettings>, has_strict_mfa: bool, revision: u64) -> Self {
         let (who, eligible) = match stored.map(|one| &one.eligible) {
             None => (Who::Nobody, Vec::new()),
             Some(Eligible::Everyone) => (Who::Everyone, Vec::new()),
             Some(Eligible::Groups(groups)) => (Who::Groups, groups.iter().map(ToString::to_string).collect()),
         };
+        let needs_approval = stored.is_none_or(|one| one.needs_approval);
         Self {
             revision,
             who,
             eligible,
-            approval: stored.is_none_or(|one| one.needs_approval).then(|| "true".to_owned()),
+            approval: needs_approval.then(|| "true".to_owned()),
+            // It is the default for new just-in-time access.
+            strict_mfa: (needs_approval || has_strict_mfa).then(|| "true".to_owned()),
             max_duration: duration::format(stored.map_or(USUAL_MAXIMUM_S, |one| one.max_duration.seconds())),
         }
     }
@@ -193,7 +207,8 @@ impl SettingsInput {
 pub(super) async fn show_form(page: &Page<'_>) -> Answer {
     let group = existing(&page.current_permit()?, page.call)?;
     let stored = settings::of(page.view, page.account, group.value.id)?;
-    let input = SettingsInput::of(stored.as_ref(), group.revision);
+    let has_strict_mfa = settings::has_strict_mfa(page.view, page.account, group.value.id);
+    let input = SettingsInput::of(stored.as_ref(), has_strict_mfa, group.revision);
     page.show(&SettingsForm::new(page, &group.value, input, Errors::default())?)
 }
 
@@ -206,7 +221,7 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
     };
 
     // The change can end activations, and revoke credentials of those who become eligible.
-    let action = Action::AccessRequest(AccessRequestCommand::Configure { group: group.id, settings: new });
+    let action = build_action(page, group.id, new, input.strict_mfa.is_some())?;
     let back = page_of(page, group.id);
     let title = format!("Change who may request {}?", quoted(group.name.as_str()));
     let question = Question { section: Section::Groups, title, button: "Save changes", back: back.clone() };
@@ -226,6 +241,41 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
         )) => page.invalid(&SettingsForm::new(page, &group, input, Errors::one("", rule(rejection)))?),
         Saved::Failed(failure) => Err(page.problem(failure)),
     }
+}
+
+fn build_action(
+    page: &Page<'_>,
+    group: GroupId,
+    new: Option<RequestSettings>,
+    wants_strict_mfa: bool,
+) -> Result<Action, Problem> {
+    let rows = page.rows()?;
+    let is_on = wants_strict_mfa && new.as_ref().is_some_and(|one| !one.needs_approval);
+    let is_changed = new.is_some() && is_on != settings::has_strict_mfa(&rows, page.account, group);
+
+    let configure = Action::AccessRequest(AccessRequestCommand::Configure { group, settings: new });
+    if !is_changed || level::of(&rows)? < level::STRICT_MFA {
+        return Ok(configure);
+    }
+    Ok(Action::Transaction(vec![
+        configure,
+        Action::AccessRequest(AccessRequestCommand::SetStrictMfa { group, is_on }),
+    ]))
+}
+
+fn list_unconfirmed(page: &Page<'_>, group: GroupId) -> Result<Vec<(UserId, String)>, Problem> {
+    let mut found = Vec::new();
+    if !page.holds(permission::READ_USERS)? {
+        return Ok(found);
+    }
+
+    let names = Names::new(page)?;
+    for user in unconfirmed::list(page.view, page.account, MAX_UNCONFIRMED)? {
+        if is_eligible(page.view, page.account, user, group)? {
+            found.push((user, names.of(&Principal::User(user))?.name));
+        }
+    }
+    Ok(found)
 }
 
 fn describe_approvers(page: &Page<'_>, group: GroupId) -> Result<String, Problem> {

@@ -57,6 +57,8 @@ pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
         K::WebhookFails => ("Webhook failing", "a webhook's endpoint has failed for a day"),
         K::DeactivationOverdue => ("Deactivation overdue", "a provisioned application has not deactivated a user for an hour"),
         K::SignInAlert => ("Security alert", "failed sign-ins have raised an alert"),
+        K::AccessActivated => ("Administrative rights activated", "a user has activated a group with administrative rights"),
+        K::RetentionShortened => ("Audit retention shortened", "an administrator has shortened the retention of the audit log"),
         K::PoliciesSuspended => ("Access policies suspended", "an operator has suspended the access policies for administration"),
         K::AccessRequested => ("Access requested", "a user has requested a group"),
         K::AccessApproved => ("Access approved", "a request for a group was approved"),

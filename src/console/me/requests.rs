@@ -199,6 +199,9 @@ pub(super) async fn create(me: &Me<'_>) -> Answer {
         Err(Failure::Rejected(Rejection::AlreadyRequested | Rejection::AlreadyMember)) => {
             return show_outdated(me).await;
         }
+        Err(Failure::Rejected(rejection)) if access_request::activation::needs_confirmation(&rejection) => {
+            me.t.requests.unconfirmed_mfa
+        }
         Err(Failure::Rejected(Rejection::Forbidden(_))) if form.missing_factor.is_some() => me.t.other_site,
         Err(Failure::Rejected(Rejection::LimitReached { .. })) => me.t.limit_reached,
         // The maximum was lowered. The form now has the durations that are left.

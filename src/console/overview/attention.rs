@@ -12,6 +12,7 @@ use crate::calendar::Date;
 use crate::cluster::degradation;
 use crate::directories::Expiry;
 use crate::domain::access_review::{AccessReview, Reviewer, list_unreviewable};
+use crate::domain::audit::retention::{self, RetentionChange};
 use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync;
 use crate::domain::federation::provider;
@@ -92,6 +93,9 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     }
     if page.holds(permission::READ_WEBHOOKS)? {
         issues.extend(webhooks(view, account)?);
+    }
+    if page.holds(permission::READ_SETTINGS)? || page.holds(permission::READ_AUDIT)? {
+        issues.extend(retention::find_pending(view, account, now)?.as_ref().map(describe_retention));
     }
     issues.extend(list_own_decisions(page));
     let unreviewable = list_unreviewable(view, account)?;
@@ -198,6 +202,16 @@ fn list_own_decisions(page: &Page<'_>) -> Vec<Issue> {
         issues.push(describe(title, "Review items", "reviews"));
     }
     issues
+}
+
+fn describe_retention(change: &RetentionChange) -> Issue {
+    let hint = if change.is_confirmed {
+        format!("Older records will be deleted from {} on", Date::new(change.due_at()).day())
+    } else {
+        "It waits for an administrator with all permissions".to_owned()
+    };
+    let title = "A shorter retention of the audit log is pending".to_owned();
+    Issue::new("warn", "log", title, &hint, "settings?tab=advanced")
 }
 
 fn describe_unreviewable(review: &AccessReview) -> Issue {

@@ -325,7 +325,7 @@ pub(super) static RETENTION: [Setting; 2] = [
         "acts_days",
         "Keep changes and sign-ins for",
         Number(1, 36_500, "days"),
-        "Older records are deleted for good.",
+        "Older records are deleted for good. A shorter time is announced to all administrators, and applies after 7 days.",
         |known| (known.settings.retention.acts.seconds() / DAY_S).to_string(),
     ),
     setting(

@@ -9,6 +9,7 @@ use crate::api::names::given;
 use crate::app::recovery::{Credentials, NextStep, PasswordState, bare_recovery};
 use crate::credential_authors;
 use crate::domain::credential::{origin, recovery};
+use crate::domain::factor::unconfirmed;
 use crate::domain::{Email, Principal, UserId, authority, mail, readable};
 use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section};
@@ -25,6 +26,11 @@ pub(super) struct CredentialAuthors {
     pub(super) since: Moment,
     /// Whether one of them could not set it today, and so may gain rights by signing in as the user.
     pub(super) is_risk: bool,
+    pub(super) may_confirm: bool,
+}
+
+/// The user can activate a group, and has set up MFA with only a password.
+pub(super) struct UnconfirmedMfa {
     pub(super) may_confirm: bool,
 }
 
@@ -87,6 +93,17 @@ impl CredentialAuthors {
             since: about.moment(authors.since),
             is_risk,
             may_confirm,
+        }))
+    }
+}
+
+impl UnconfirmedMfa {
+    pub(super) fn new(about: &About<'_>) -> Result<Option<Self>, Problem> {
+        if !unconfirmed::is_unconfirmed(about.permit.rows(), about.permit.account(), about.user.id) {
+            return Ok(None);
+        }
+        Ok(Some(Self {
+            may_confirm: credential_authors::may_confirm(about.page, Principal::User(about.user.id))?,
         }))
     }
 }

@@ -29,6 +29,7 @@ pub(crate) mod required;
 mod sensitive;
 mod sign_in;
 mod step_up;
+pub mod unconfirmed;
 
 use serde::{Deserialize, Serialize};
 
@@ -47,7 +48,7 @@ pub use apps::{CONFIRM_WITHIN, MAX_TOTP, TOTP_STEP, Totp, TotpSecret};
 pub(crate) use attempts::reset_attempts;
 pub use attempts::{FailedAttempts, failed_attempts, is_first_step_expired};
 pub(crate) use devices::revoke_devices;
-pub use devices::{RememberedDevice, devices_of};
+pub use devices::{RememberedDevice, devices_of, usable_devices_of};
 pub(crate) use first::enrol;
 pub use first::{check_address, check_policies, is_new_sign_in, takes_mail_code};
 pub use gate::needs_assigned_address;

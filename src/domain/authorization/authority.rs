@@ -20,6 +20,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use crate::access_policy::administration;
+use crate::access_request::eligibility::Activatable;
 use crate::delegation::{self, Managed};
 use crate::group::nested::{self, Reached};
 use crate::openid::api_access::{self, Limit};
@@ -29,8 +30,8 @@ use crate::settings::{Registration, SettingsChanges};
 use crate::user::UserStatus;
 use crate::{
     AccountId, Action, Actor, Context, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
-    Timestamp, UserId, account, directory, effective, holder, membership, role, self_service, session,
-    sign_in,
+    Timestamp, UserId, account, directory, effective, group, holder, level, membership, role, self_service,
+    session, sign_in,
 };
 pub use grants::givable;
 pub(crate) use grants::is_allowed;
@@ -195,6 +196,7 @@ pub(crate) fn authorize(
                     is_root: *is_root,
                     limit,
                     is_withheld,
+                    counts_eligibility: false,
                     known: Rc::clone(known),
                 };
 
@@ -287,6 +289,7 @@ pub(crate) struct Me<'a> {
     is_root: bool,
     limit: Option<Limit>,
     is_withheld: bool,
+    counts_eligibility: bool,
     known: Rc<KnownRights>,
 }
 
@@ -301,8 +304,20 @@ impl<'a> Me<'a> {
             is_root,
             limit: None,
             is_withheld: false,
+            counts_eligibility: false,
             known: Rc::default(),
         })
+    }
+
+    /// The author of something that acts later, such as an invitation or a review. What a user can activate counts too: the
+    /// activation in which she has created it is soon over.
+    pub(crate) fn of_author(
+        rows: &'a dyn Read,
+        account: AccountId,
+        who: &'a Principal,
+    ) -> Result<Self, Rejection> {
+        let counts_eligibility = level::of(rows)? >= level::ELIGIBLE_AUTHORS;
+        Ok(Self { counts_eligibility, ..Self::of(rows, account, who)? })
     }
 
     /// The caller of a command, if it is signed in.
@@ -470,7 +485,10 @@ impl<'a> Me<'a> {
             return Ok(managed);
         }
         let managed = if self.uses_own_rights() {
-            delegation::of_principal(self.rows, self.account, self.principal)?
+            delegation::of_roles(self.rows, self.account, || {
+                let direct = membership::roles_of(self.rows, self.account, self.principal)?;
+                Ok(self.group_roles()?.iter().cloned().chain(direct).collect())
+            })?
         } else {
             Managed::default()
         };
@@ -488,7 +506,12 @@ impl<'a> Me<'a> {
         if let Some(groups) = self.known.groups.get() {
             return Ok(groups);
         }
-        let groups = nested::all_groups_of(self.rows, self.account, self.principal)?;
+
+        let mut own = group::groups_of(self.rows, self.account, self.principal)?;
+        if let (Principal::User(user), true) = (*self.principal, self.counts_eligibility) {
+            own.extend(Activatable::read(self.rows, self.account, user)?.ids());
+        }
+        let groups = nested::above_any(self.rows, self.account, own)?;
         Ok(self.known.groups.get_or_init(|| groups))
     }
 

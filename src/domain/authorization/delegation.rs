@@ -180,11 +180,20 @@ pub fn of_principal(
     account: AccountId,
     principal: &Principal,
 ) -> Result<Managed, Rejection> {
+    of_roles(rows, account, || effective::roles_of(rows, account, principal))
+}
+
+/// What some roles manage together. They are read only if any role of the account manages something.
+pub(crate) fn of_roles(
+    rows: &dyn Read,
+    account: AccountId,
+    read_roles: impl FnOnce() -> Result<BTreeSet<RoleName>, Rejection>,
+) -> Result<Managed, Rejection> {
     let mut managed = Managed::default();
     if tables::ROLE_MANAGES.count(rows, account, &[], 1) == 0 {
         return Ok(managed);
     }
-    for role in effective::roles_of(rows, account, principal)? {
+    for role in read_roles()? {
         match of_role(rows, account, &role)? {
             None => {}
             Some(Manages::All) => managed.is_all = true,

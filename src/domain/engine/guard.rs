@@ -9,6 +9,7 @@
 //! | new administrative rights | [`promotion::review`] |
 //! | lost eligibility for an activated or requested group | [`Lapses`] |
 //! | lost access, or a tighter rule | [`Review`] |
+//! | a new end date of a membership | [`DatedMembers`] |
 //! | a new or removed member | [`members::find_unrecorded`] |
 //! | a new or removed grant | [`grantor::record`] |
 //! | a user who is no longer active, or is again; a changed SCIM link | [`StatusChanges`] |
@@ -30,6 +31,7 @@ use crate::credential::{machine, origin, promotion, redirects};
 use crate::effective::Grantor;
 use crate::effective::grantor::{self, Edges};
 use crate::offboarding::StatusChanges;
+use crate::openid::claimed::DatedMembers;
 use crate::openid::revocation::Review;
 use crate::provisioning::trust;
 use crate::{AccountId, Context, Rejection, audit, end_date, level};
@@ -87,8 +89,10 @@ pub(crate) fn run<T>(
         let records = members::find_unrecorded(&diff, revision)?;
         let edges = Edges::of(&diff)?;
         let offboardings = StatusChanges::of(&diff, context.level, at)?;
+        let dated = DatedMembers::of(&diff, context.level)?;
 
         review.store(context)?;
+        dated.store(context)?;
         grantor::record(context, &edges, by)?;
         for record in records {
             audit::append_beside(context, record.action, record.target, &record.cause)?;

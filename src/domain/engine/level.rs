@@ -237,6 +237,14 @@ pub const KEPT_MEMBER_DATES: u32 = 9;
 pub const FORMER_USER_IDS: u32 = 9;
 /// A configuration must adopt a group again that a lesser administrator has renamed.
 pub const RENAMED_ADOPTIONS: u32 = 9;
+/// A session ends with a group or a role that its claims have named: see [`crate::openid::claimed`].
+pub const CLAIMED_GRANTS: u32 = 9;
+/// `strict_mfa` of a group that users activate, and the email about an activation.
+pub const STRICT_MFA: u32 = 9;
+/// An author keeps the rights that she can activate.
+pub const ELIGIBLE_AUTHORS: u32 = 9;
+/// A shorter retention waits: see [`crate::audit::retention`]. The reasons of access requests stay with the login of a deleted user.
+pub const RETENTION_DELAY: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

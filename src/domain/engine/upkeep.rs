@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::access_request::{self, AccessRequestCommand};
+use crate::audit::retention;
 use crate::offboarding::{self, OffboardingCommand};
 use crate::openid::expiry;
 use crate::openid::secret::ClientSecret;
@@ -27,7 +28,7 @@ use crate::subject_key::SubjectKey;
 use crate::user::deleted_logins;
 use crate::user::deletion::DeletionCommand;
 use crate::{
-    AccountId, Action, Context, Lifetime, Read, Rejection, Reply, Rows, Timestamp, session, settings, subject,
+    AccountId, Action, Context, Lifetime, Read, Rejection, Reply, Rows, Timestamp, session, subject,
 };
 
 /// The keys of an account that ended long ago, each by the rest of its row key. Sessions need not be listed, because an
@@ -128,7 +129,7 @@ impl Leftovers {
 
 /// Keys that ended before this time are deleted.
 fn kept_since(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Timestamp, Rejection> {
-    let kept = settings::of(rows, account)?.retention.acts.max(KEPT_AT_LEAST);
+    let kept = retention::in_force(rows, account, now)?.acts.max(KEPT_AT_LEAST);
     Ok(Timestamp(now.0.saturating_sub(kept.0)))
 }
 

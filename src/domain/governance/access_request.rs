@@ -3,6 +3,7 @@
 //!
 //! Access changes only through memberships with an [end date](crate::end_date), so the row guards revoke what depends on it.
 
+pub mod activation;
 mod command;
 mod decision;
 pub(crate) mod eligibility;
@@ -23,9 +24,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::effective::Grantor;
 use crate::rows::tables;
+use crate::user::deleted_logins;
 use crate::{
     AccessRequestId, AccountId, GroupId, Label, Lifetime, Principal, Read, Rejection, Resource, Timestamp,
-    UserId, end_date, group, is_invisible,
+    UserId, end_date, group, is_invisible, level,
 };
 pub use command::AccessRequestCommand;
 pub use eligibility::is_eligible;
@@ -49,7 +51,7 @@ pub struct AccessRequest {
     pub number: u64,
     /// At the time of the request, which outlives its group.
     pub group_name: Label,
-    /// Empty once the user is deleted.
+    /// Empty once the user is deleted, unless the account keeps that login.
     pub reason: String,
     /// The approver's. Likewise.
     pub comment: String,
@@ -130,9 +132,20 @@ impl fmt::Display for RequestRef {
 }
 
 impl AccessRequest {
-    /// A request expires on time, although the leader records that later.
+    /// A request expires on time, although the leader records that later. One that has given access stays approved.
     pub fn state_at(&self, now: Timestamp) -> RequestState {
-        if self.is_overdue(now) { RequestState::Expired } else { self.state }
+        if self.grant.is_some() {
+            RequestState::Approved
+        } else if self.is_overdue(now) {
+            RequestState::Expired
+        } else {
+            self.state
+        }
+    }
+
+    /// When the user has lost what it gave, if that is known. Only for a request that [is removed](Self::is_removed).
+    pub fn removed_at(&self) -> Option<Timestamp> {
+        self.canceled_at.or(self.grant.as_ref().and_then(|grant| grant.removed_at))
     }
 
     /// Whether the user still has the membership from this request. One that somebody has extended or granted anew is theirs.
@@ -147,7 +160,10 @@ impl AccessRequest {
 
     /// Whether the user has lost what it gave before the time was over.
     pub fn is_removed(&self, rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<bool, Rejection> {
-        let (RequestState::Approved, Some(grant)) = (self.state, &self.grant) else { return Ok(false) };
+        let Some(grant) = &self.grant else { return Ok(false) };
+        if let Some(at) = self.canceled_at {
+            return Ok(at < grant.expires_at);
+        }
         if grant.expires_at <= now {
             return Ok(grant.removed_at.is_some());
         }
@@ -191,6 +207,13 @@ impl RequestState {
             Rejection::invalid("state", "must be pending, approved, denied, canceled or expired")
         })
     }
+}
+
+/// Whether the reasons and comments of a user's requests stay: as long as the account knows who the user was.
+fn keeps_texts(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    Ok(Principal::User(user).exists(rows, account)?
+        || (level::of(rows)? >= level::RETENTION_DELAY
+            && deleted_logins::find(rows, account, user)?.is_some()))
 }
 
 /// Trims and checks a reason or a comment. One that shows nothing is empty.

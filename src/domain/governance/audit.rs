@@ -24,6 +24,7 @@ mod filter;
 #[cfg(test)]
 pub(crate) mod in_files;
 pub mod released;
+pub mod retention;
 pub mod search;
 #[cfg(test)]
 mod tests;
@@ -54,7 +55,7 @@ use crate::sms::SmsCommand;
 use crate::user::UserStatus;
 use crate::{
     AccountId, Action, Actor, ApiKeyId, Context, Origin, Principal, Read, Rejection, Reply, Resource,
-    SubjectId, Timestamp, UserId, UserName, level, settings, subject_key,
+    SubjectId, Timestamp, UserId, UserName, level, subject_key,
 };
 
 /// One recorded event.
@@ -368,7 +369,7 @@ fn write(context: &mut Context<'_>, mut entry: Observation) -> Result<(), Reject
 fn forget(context: &mut Context<'_>, trail: Trail, head: &mut AuditHead) -> Result<(), Rejection> {
     for _ in 0..FORGOTTEN_PER_RECORD {
         let Some(oldest) = get(context.rows, context.account, trail, head.first)? else { break };
-        let retention = settings::of(context.rows, context.account)?.retention;
+        let retention = retention::in_force(context.rows, context.account, context.at)?;
         let newer = head.sequence.saturating_sub(oldest.sequence);
         if newer == 0 || !is_over(retention, trail, newer, oldest.at, context.at) {
             break;

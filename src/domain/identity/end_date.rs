@@ -15,6 +15,7 @@ pub(crate) mod guard;
 mod store;
 
 pub use asserted::Asserted;
+pub(crate) use asserted::{UsedGrants, reveals_grants};
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
 pub(crate) use store::{clear, clear_past, index_all, inherit, keep_after_deletion, keep_out, note_work};

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::audit::retention;
 use crate::lockout::Lockout;
 use crate::policy::PasswordPolicy;
 use crate::rows::tables;
@@ -15,6 +16,7 @@ pub struct Settings {
     /// Whether a subject can get roles only while it has a valid key of its own, as in RODMENA `auth`.
     pub strict_users: bool,
     pub registration: Registration,
+    /// As requested. [`retention::in_force`] may be longer.
     pub retention: Retention,
 }
 
@@ -123,7 +125,10 @@ pub(crate) fn change(context: &mut Context<'_>, changes: &SettingsChanges) -> Re
         return Ok(Reply::Changed(false));
     }
     after.check()?;
+
+    retention::pin(context)?;
     tables::SETTINGS.put(context.rows, context.account, &[], &after)?;
+    retention::review(context)?;
     Ok(Reply::Changed(true))
 }
 

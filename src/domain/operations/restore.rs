@@ -483,6 +483,7 @@ fn merge_at_once(
 ) -> Result<Mode, Rejection> {
     let (account, at) = (context.account, context.at);
     let plan = Merge { now: context.rows, at, account, backup }.plan(options, replaced)?;
+    crate::audit::retention::pin(context)?;
     plan.prepare(context.rows, account)?;
 
     merge::all_pages(context.rows, at, account, backup, &plan.mode)?;
@@ -531,6 +532,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     }
     crate::access_request::guard::conclude_restore(context)?;
     crate::access_review::cancel_all(context.rows, context.account)?;
+    crate::audit::retention::review(context)?;
     if !is_known {
         crate::compatibility::note_arrival(context)?;
     }

@@ -16,6 +16,7 @@ pub(super) async fn call_all(account: &Account) {
         "refresh_idle_seconds": 3_600,
         "allow_http": true,
         "withhold_scopes": true,
+        "revoke_on_lost_claims": true,
         "recipe": "gitea",
         "contact_url": "mailto:it@example.com",
         "redirect_prefixes": ["https://wiki.stories.test/app/"],

@@ -1,7 +1,7 @@
 //! What an account decides for itself, and that it counts on every node.
 
 use serde_json::{Value, json};
-use support::harness::{PASSWORD, World};
+use support::harness::{Account, PASSWORD, World};
 
 fn defaults() -> Value {
     json!({
@@ -79,7 +79,7 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
         (1, "strict_users", json!(true)),
         (2, "registration", json!({"open": true, "roles": ["member"]})),
         (1, "keep_deleted_logins", json!(true)),
-        (0, "retention", json!({"acts_for_s": 86_400, "checks": 0})),
+        (0, "retention", json!({"acts_for_s": 800 * 86_400, "checks": 20_000})),
         (1, "registration_domains", json!(["stories.test", "acme.example"])),
         (2, "registration_needs_approval", json!(true)),
         (1, "sign_in_by_mail", json!(true)),
@@ -114,6 +114,35 @@ async fn settings_begin_with_defaults_and_change_one_by_one() {
     }
     let records = account.ask(&world, 2, "GET", "/audit?action=settings.update").await.is(200);
     assert_eq!(records.items().len(), 23);
+}
+
+#[tokio::test]
+async fn a_shorter_retention_reads_back_as_pending_until_it_is_confirmed_and_due() {
+    let world = World::new();
+    let account = world.account().await;
+    let short = json!({"acts_for_s": 86_400, "checks": 0});
+    account.role(&world, "configurer", &["iam:settings:read", "iam:settings:write"]).await;
+    let token = account.user(&world, "ada", &["configurer"]).await.token;
+    let ada = Account { token, id: account.id.clone(), email: String::new(), root: String::new() };
+
+    let set = ada.send(&world, 0, "PATCH", "/settings", json!({"retention": short})).await.is(200).json;
+    assert_eq!((&set["retention"], &set["pending_retention"]["confirmed"]), (&short, &json!(false)));
+    assert_eq!(set["pending_retention"]["in_force"], defaults()["retention"]);
+
+    // A program that sends back what it has read confirms nothing.
+    assert_eq!(account.send(&world, 1, "PATCH", "/settings", set.clone()).await.is(200).json, set);
+    let confirm = json!({"retention": short, "confirm_retention": true});
+    ada.send(&world, 2, "PATCH", "/settings", confirm.clone()).await.is(403);
+    let confirmed = account.send(&world, 2, "PATCH", "/settings", confirm).await.is(200).json;
+    assert_eq!(confirmed["pending_retention"]["confirmed"], true);
+
+    let kept = account.send(&world, 0, "PATCH", "/settings", json!({"retention": null})).await.is(200);
+    assert!(kept.json.get("pending_retention").is_none());
+    for event in ["retention.announce", "retention.confirm"] {
+        let records =
+            account.ask(&world, 1, "GET", &format!("/audit?action={event}&success=true")).await.is(200);
+        assert_eq!(records.items().len(), 1, "{event}");
+    }
 }
 
 #[tokio::test]

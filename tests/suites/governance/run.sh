@@ -8,6 +8,7 @@
 #   expiry       the end of a membership, expired requests, and the reminder of a review
 #   kubernetes   kube-apiserver and scim2-server follow an approval and its cancellation
 #   chromium     an employee and a team lead on their phones, with a group of OpenLDAP
+#   stories      what Apache with back-channel logout, and people at Chromium, see when access ends
 #   distance     three nodes in three regions, with read leases
 #
 # PATIENCE_S [120] limits each wait. Requires root: each part has a network namespace of its own, so it uses no port of
@@ -34,6 +35,7 @@ run_tests() {
 part_requests() { run_tests bench mails test_requests; }
 part_reviews() { run_tests bench mails test_reviews; }
 part_expiry() { run_tests bench mails test_expiry; }
+part_stories() { run_tests clients walk test_stories; }
 part_distance() { run_tests bench mails test_distance; }
 
 part_kubernetes() {
@@ -55,7 +57,7 @@ part_chromium() {
 
 part_quick() { run_tests bench mails test_requests.Decisions test_reviews.SmallReview test_expiry.Days; }
 
-[ "$#" -gt 0 ] || set -- requests reviews expiry kubernetes chromium distance
+[ "$#" -gt 0 ] || set -- requests reviews expiry kubernetes chromium stories distance
 for part in "$@"; do
   declare -F "part_$part" > /dev/null || die "there is no part $part"
   begun=$SECONDS

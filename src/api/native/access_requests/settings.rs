@@ -4,9 +4,9 @@ use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::domain::access_request::settings::MAX_ELIGIBLE;
-use crate::domain::access_request::{Eligible, RequestSettings};
-use crate::domain::{AccountId, GroupId, Lifetime, Rejection};
+use crate::domain::access_request::settings::{self, MAX_ELIGIBLE};
+use crate::domain::access_request::{AccessRequestCommand, Eligible, RequestSettings};
+use crate::domain::{AccountId, Action, GroupId, Lifetime, Read, Rejection};
 use crate::http::problem::Problem;
 use crate::native::references;
 
@@ -24,6 +24,10 @@ pub(in crate::native) struct RequestsField {
     /// The longest membership, in seconds: from 5 minutes to a year, or to 24 hours without approval.
     #[schema(minimum = 300, maximum = 31_536_000)]
     max_duration_s: u64,
+    /// Only without approval. Whether an activation ends the user's sessions without MFA, and requires an administrator's
+    /// confirmation of a factor that was set up with only a password. If it is absent, it keeps its value, at first `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    strict_mfa: Option<bool>,
 }
 
 /// The users who may request a group.
@@ -44,18 +48,36 @@ enum Everyone {
 }
 
 impl RequestsField {
-    pub(in crate::native) fn new(settings: &RequestSettings) -> Self {
+    pub(in crate::native) fn read(
+        rows: &dyn Read,
+        account: AccountId,
+        group: GroupId,
+    ) -> Result<Option<Self>, Rejection> {
+        let Some(settings) = settings::of(rows, account, group)? else { return Ok(None) };
         let eligible = match &settings.eligible {
             Eligible::Everyone => EligibleField::Everyone(Everyone::Everyone),
             Eligible::Groups(groups) => {
                 EligibleField::Groups(groups.iter().map(ToString::to_string).collect())
             }
         };
-        Self {
+        Ok(Some(Self {
             eligible,
             approval: Some(settings.needs_approval),
             max_duration_s: settings.max_duration.seconds(),
-        }
+            strict_mfa: settings::has_strict_mfa(rows, account, group).then_some(true),
+        }))
+    }
+
+    /// The command that follows the one with the other settings. Without a change there is none, so that it works during an upgrade.
+    pub(in crate::native) fn change_strict_mfa(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        group: GroupId,
+    ) -> Option<Action> {
+        let is_on =
+            self.strict_mfa.filter(|is_on| *is_on != settings::has_strict_mfa(rows, account, group))?;
+        Some(Action::AccessRequest(AccessRequestCommand::SetStrictMfa { group, is_on }))
     }
 
     pub(in crate::native) fn parse(

@@ -15,13 +15,13 @@ use crate::native::party::PartyView;
 pub(super) struct RequestView {
     /// The request's ID.
     id: UuidText,
-    /// `pending`, `approved` (also after the membership has ended), `denied`, `canceled`, or `expired` after 7 days without a decision.
+    /// `pending`, `approved` (also after the membership has ended), `denied`, `canceled` before a decision, or `expired` after 7 days without a decision.
     state: &'static str,
     /// The requester.
     user: PartyView,
     /// The requested group.
     group: ObjectView,
-    /// Why the user needs it. Missing once the user is deleted.
+    /// Why the user needs it. Missing once the user is deleted, except for auditors with `keep_deleted_logins`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reason: Option<String>,
@@ -47,7 +47,7 @@ pub(super) struct RequestView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     decided_at: Option<Rfc3339>,
-    /// The approver's note. Missing once the user is deleted.
+    /// The approver's note. Missing once the user is deleted, except for auditors with `keep_deleted_logins`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     comment: Option<String>,

@@ -152,6 +152,10 @@ client_fields! {
         /// it. Default: `false`, except after an upgrade from a release that offered no scopes.
         withhold_scopes: bool, Bounds::NONE, unchanged
             => |withholds| ClientSetting::Option(ClientOption::WithholdsScopes(withholds.unwrap_or_default()));
+        /// Whether a session ends, with a logout token, when its user loses any group or role that its claims have named. If not, only
+        /// the end of a membership with an end date does that. Default: `false`.
+        revoke_on_lost_claims: bool, Bounds::NONE, unchanged
+            => |revokes| ClientSetting::Option(ClientOption::RevokesOnLostClaims(revokes.unwrap_or_default()));
         /// Whether the URIs of a confidential client may use `http` on any host, for a private network. Default: `false`.
         allow_http: bool, Bounds::NONE, unchanged
             => |allows| ClientSetting::Option(ClientOption::AllowsHttp(allows.unwrap_or_default()));

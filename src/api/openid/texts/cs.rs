@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Za tuto osobu se možná může přihlásit někdo jiný",
         revokes_credentials: "Schválením se odeberou způsoby přihlášení, které nastavili jiní.",
         incomplete: "Tento náhled může být neúplný.",
+        unconfirmed_mfa: "Správce musí nejprve potvrdit, že jste dvoufázové ověření nastavili vy.",
         come_back: "Nastavte ho na nové kartě a pak se sem vraťte.",
     },
 

@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "En anden kan muligvis logge ind som denne person",
         revokes_credentials: "Godkendelsen fjerner de loginmetoder, som andre har oprettet.",
         incomplete: "Denne oversigt kan være ufuldstændig.",
+        unconfirmed_mfa: "En administrator skal først bekræfte, at du selv har konfigureret totrinsbekræftelse.",
         come_back: "Konfigurer den på den nye fane, og kom så tilbage hertil.",
     },
 

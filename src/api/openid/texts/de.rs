@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Jemand anderes kann sich möglicherweise als diese Person anmelden",
         revokes_credentials: "Die Genehmigung entfernt die Anmeldemethoden, die andere eingerichtet haben.",
         incomplete: "Diese Vorschau ist möglicherweise unvollständig.",
+        unconfirmed_mfa: "Ein Administrator muss zuerst bestätigen, dass Sie die Bestätigung in zwei Schritten selbst eingerichtet haben.",
         come_back: "Richten Sie sie im neuen Tab ein, und kehren Sie dann hierher zurück.",
     },
 

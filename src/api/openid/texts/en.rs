@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Somebody else may be able to sign in as this person",
         revokes_credentials: "Approving removes the sign-in methods that others have set.",
         incomplete: "This preview may be incomplete.",
+        unconfirmed_mfa: "An administrator must first confirm that you have set up two-step verification yourself.",
         come_back: "Set it up in the new tab, then come back here.",
     },
 

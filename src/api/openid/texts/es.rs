@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Es posible que alguien más pueda iniciar sesión como esta persona",
         revokes_credentials: "Al aprobar se eliminan los métodos de inicio de sesión que configuraron otros.",
         incomplete: "Esta vista previa puede estar incompleta.",
+        unconfirmed_mfa: "Un administrador debe confirmar primero quién configuró la verificación en dos pasos de esta cuenta.",
         come_back: "Configúrala en la pestaña nueva y vuelve aquí.",
     },
 

@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Joku muu saattaa pystyä kirjautumaan tänä henkilönä",
         revokes_credentials: "Hyväksyminen poistaa muiden määrittämät kirjautumistavat.",
         incomplete: "Esikatselu voi olla puutteellinen.",
+        unconfirmed_mfa: "Ylläpitäjän on ensin vahvistettava, että olet itse ottanut kaksivaiheisen vahvistuksen käyttöön.",
         come_back: "Ota se käyttöön uudella välilehdellä ja palaa sitten tänne.",
     },
 

@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Quelqu’un d’autre pourrait se connecter au nom de cette personne",
         revokes_credentials: "L’approbation supprime les moyens de connexion définis par d’autres.",
         incomplete: "Cet aperçu peut être incomplet.",
+        unconfirmed_mfa: "Un administrateur doit d’abord confirmer que vous avez vous-même configuré la validation en deux étapes.",
         come_back: "Configurez-la dans le nouvel onglet, puis revenez ici.",
     },
 

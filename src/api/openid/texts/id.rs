@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Orang lain mungkin dapat masuk sebagai orang ini",
         revokes_credentials: "Persetujuan menghapus metode masuk yang diatur orang lain.",
         incomplete: "Pratinjau ini mungkin tidak lengkap.",
+        unconfirmed_mfa: "Administrator harus terlebih dahulu mengonfirmasi bahwa Anda sendiri yang menyiapkan verifikasi dua langkah.",
         come_back: "Siapkan di tab baru, lalu kembali ke sini.",
     },
 

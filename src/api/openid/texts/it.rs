@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Qualcun altro potrebbe accedere a nome di questa persona",
         revokes_credentials: "L’approvazione rimuove i metodi di accesso impostati da altri.",
         incomplete: "Questa anteprima potrebbe essere incompleta.",
+        unconfirmed_mfa: "Un amministratore deve prima confermare chi ha configurato la verifica in due passaggi di questo account.",
         come_back: "Configurala nella nuova scheda, poi torna qui.",
     },
 

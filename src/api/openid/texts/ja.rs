@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "他の人がこのユーザーとしてログインできる可能性があります",
         revokes_credentials: "承認すると、他の人が設定したログイン方法は削除されます。",
         incomplete: "このプレビューは不完全な場合があります。",
+        unconfirmed_mfa: "2 段階認証をご本人が設定したことを、先に管理者が確認する必要があります。",
         come_back: "新しいタブで設定してから、ここに戻ってください。",
     },
 

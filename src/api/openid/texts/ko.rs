@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "다른 사람이 이 사용자로 로그인할 수도 있습니다",
         revokes_credentials: "승인하면 다른 사람이 설정한 로그인 방법이 삭제됩니다.",
         incomplete: "이 미리보기는 불완전할 수 있습니다.",
+        unconfirmed_mfa: "2단계 인증을 본인이 직접 설정했는지 관리자가 먼저 확인해야 합니다.",
         come_back: "새 탭에서 설정한 후 여기로 돌아오세요.",
     },
 

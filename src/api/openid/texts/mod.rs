@@ -469,6 +469,7 @@ pub struct RequestTexts {
     pub credential_warning: &'static str,
     pub revokes_credentials: &'static str,
     pub incomplete: &'static str,
+    pub unconfirmed_mfa: &'static str,
     /// It follows `needs_factor`.
     pub come_back: &'static str,
 }

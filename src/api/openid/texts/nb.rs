@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Noen andre kan kanskje logge på som denne personen",
         revokes_credentials: "Godkjenningen fjerner påloggingsmetodene som andre har satt opp.",
         incomplete: "Denne oversikten kan være ufullstendig.",
+        unconfirmed_mfa: "En administrator må først bekrefte at du selv har konfigurert totrinnsbekreftelse.",
         come_back: "Konfigurer den i den nye fanen, og kom så tilbake hit.",
     },
 

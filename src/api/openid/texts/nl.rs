@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Iemand anders kan mogelijk inloggen als deze persoon",
         revokes_credentials: "Goedkeuren verwijdert de inlogmethoden die anderen hebben ingesteld.",
         incomplete: "Dit overzicht is mogelijk onvolledig.",
+        unconfirmed_mfa: "Een beheerder moet eerst bevestigen wie de verificatie in twee stappen van dit account heeft ingesteld.",
         come_back: "Stel dit in op het nieuwe tabblad en kom dan hier terug.",
     },
 

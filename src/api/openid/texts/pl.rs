@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Ktoś inny może być w stanie zalogować się jako ta osoba",
         revokes_credentials: "Zatwierdzenie usuwa metody logowania ustawione przez innych.",
         incomplete: "Ten podgląd może być niepełny.",
+        unconfirmed_mfa: "Administrator musi najpierw potwierdzić, że weryfikacja dwuetapowa została skonfigurowana przez Ciebie.",
         come_back: "Skonfiguruj ją w nowej karcie, a potem wróć tutaj.",
     },
 

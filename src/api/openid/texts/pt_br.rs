@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Talvez outra pessoa consiga entrar como esta pessoa",
         revokes_credentials: "A aprovação remove os métodos de login definidos por outros.",
         incomplete: "Esta prévia pode estar incompleta.",
+        unconfirmed_mfa: "Um administrador precisa primeiro confirmar que foi você quem configurou a verificação em duas etapas.",
         come_back: "Configure-a na nova guia e depois volte aqui.",
     },
 

@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Altcineva s-ar putea conecta în numele acestei persoane",
         revokes_credentials: "Aprobarea elimină metodele de conectare setate de alții.",
         incomplete: "Previzualizarea poate fi incompletă.",
+        unconfirmed_mfa: "Un administrator trebuie mai întâi să confirme cine a configurat verificarea în doi pași a acestui cont.",
         come_back: "Configurați-o în fila nouă, apoi reveniți aici.",
     },
 

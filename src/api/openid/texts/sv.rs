@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Någon annan kan kanske logga in som den här personen",
         revokes_credentials: "Godkännandet tar bort inloggningsmetoder som andra har ställt in.",
         incomplete: "Översikten kan vara ofullständig.",
+        unconfirmed_mfa: "En administratör måste först bekräfta att du själv har konfigurerat tvåstegsverifiering.",
         come_back: "Konfigurera den på den nya fliken och kom sedan tillbaka hit.",
     },
 

@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Başka biri bu kişi olarak oturum açabiliyor olabilir",
         revokes_credentials: "Onay, başkalarının ayarladığı oturum açma yöntemlerini kaldırır.",
         incomplete: "Bu önizleme eksik olabilir.",
+        unconfirmed_mfa: "Önce bir yöneticinin, iki adımlı doğrulamayı sizin kurduğunuzu onaylaması gerekir.",
         come_back: "Yeni sekmede ayarlayın, sonra buraya dönün.",
     },
 

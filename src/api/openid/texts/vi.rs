@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "Người khác có thể đăng nhập được dưới tên người này",
         revokes_credentials: "Việc phê duyệt sẽ xóa các phương thức đăng nhập do người khác thiết lập.",
         incomplete: "Bản xem trước này có thể chưa đầy đủ.",
+        unconfirmed_mfa: "Trước tiên, quản trị viên phải xác nhận rằng chính bạn đã thiết lập xác minh hai bước.",
         come_back: "Hãy thiết lập trong thẻ mới rồi quay lại đây.",
     },
 

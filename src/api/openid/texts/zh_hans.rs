@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "其他人或许能以此人的身份登录",
         revokes_credentials: "批准后，他人设置的登录方式将被移除。",
         incomplete: "此预览可能不完整。",
+        unconfirmed_mfa: "需要管理员先确认两步验证是由您本人设置的。",
         come_back: "请在新标签页中完成设置，然后返回此处。",
     },
 

@@ -353,6 +353,7 @@ pub(super) const TEXTS: Texts = Texts {
         credential_warning: "其他人或許能以此人的身分登入",
         revokes_credentials: "核准後，他人設定的登入方式將被移除。",
         incomplete: "此預覽可能不完整。",
+        unconfirmed_mfa: "需要管理員先確認兩步驟驗證是由您本人設定的。",
         come_back: "請在新分頁中完成設定，然後返回此處。",
     },
 

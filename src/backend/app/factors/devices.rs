@@ -92,7 +92,7 @@ impl App {
     ) -> Result<Option<DeviceId>, Failure> {
         let Some((id, secret)) = cookie.split_once('.') else { return Ok(None) };
         let Ok(id) = id.parse::<DeviceId>() else { return Ok(None) };
-        let known = factor::devices_of(view, account, user, self.now(view))?;
+        let known = factor::usable_devices_of(view, account, user, self.now(view))?;
         let shown = token::hash(secret);
         let is_it = known.iter().any(|device| device.id == id && token::is_same(&device.secret, &shown));
         Ok(is_it.then_some(id))

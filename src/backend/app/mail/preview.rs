@@ -124,6 +124,13 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
             Label::parse("On-call")?,
             crate::domain::AccessRequestId::new(uuid::Uuid::nil()),
         )),
+        TextKind::AccessActivated => {
+            let group = crate::domain::GroupId::new(uuid::Uuid::nil());
+            Content::Notice(Notice::AccessActivated(Label::parse("On-call")?, group))
+        }
+        TextKind::RetentionShortened => {
+            Content::Notice(Notice::RetentionShortened { due_at: sample.expires_at })
+        }
         TextKind::AccessApproved => Content::Notice(Notice::AccessApproved(Label::parse("On-call")?)),
         TextKind::AccessNotApproved => Content::Notice(Notice::AccessNotApproved(Label::parse("On-call")?)),
         TextKind::SignInAlert => Content::Notice(Notice::SignInAlert(Label::parse("192.0.2.1")?)),

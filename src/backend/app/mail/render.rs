@@ -321,6 +321,10 @@ fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> Str
         format!("{}/approvals/{request}", issuer.endpoints.replacen("/oidc/", "/me/", 1))
     } else if let Content::Notice(Notice::AccessApproved(_) | Notice::AccessNotApproved(_)) = &mail.content {
         format!("{}/requests", issuer.endpoints.replacen("/oidc/", "/me/", 1))
+    } else if let Content::Notice(Notice::AccessActivated(_, group)) = &mail.content {
+        format!("{}/access-requests?group={group}", issuer.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if let Content::Notice(Notice::RetentionShortened { .. }) = &mail.content {
+        format!("{}/settings?tab=advanced", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::SignInAlert(_)) = &mail.content {
         format!("{}/alerts", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::DeactivationOverdue(client)) = &mail.content {
@@ -356,10 +360,15 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::AppPasswordCreated(name),
         ) => ("factor", quoted(texts, name).unwrap_or_else(|| texts.get("some_factor").to_owned())),
         Content::Notice(Notice::RecoveryCodeUsed { left }) => ("left", left.to_string()),
-        Content::Notice(Notice::AccessReview { due_at, .. }) => ("due", texts.moment(*due_at)),
+        Content::Notice(Notice::AccessReview { due_at, .. } | Notice::RetentionShortened { due_at }) => {
+            ("due", texts.moment(*due_at))
+        }
         Content::Notice(Notice::SignInAlert(address)) => ("place", address.to_string()),
         Content::Notice(
-            Notice::AccessRequested(name, _) | Notice::AccessApproved(name) | Notice::AccessNotApproved(name),
+            Notice::AccessRequested(name, _)
+            | Notice::AccessApproved(name)
+            | Notice::AccessNotApproved(name)
+            | Notice::AccessActivated(name, _),
         ) => ("group", quoted(texts, name).unwrap_or_else(|| "…".to_owned())),
         Content::Notice(Notice::NewSignIn { agent, address }) => {
             let device = agent.as_ref().map(|agent| device::name(agent.as_str()));

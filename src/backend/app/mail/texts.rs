@@ -182,6 +182,8 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::AccessRequested => ["access_request.subject", "access_requested", "access_request.button", ""],
         K::AccessApproved => ["access_request.subject", "access_approved", "access_request.button", ""],
         K::AccessNotApproved => ["access_request.subject", "access_not_approved", "access_request.button", ""],
+        K::AccessActivated => ["alert.subject", "access_activated", "access_request.button", ""],
+        K::RetentionShortened => ["alert.subject", "retention_shortened", "retention_shortened.button", ""],
         K::ReviewStarted => ["review.subject", "review / review.due", "review.button", ""],
         K::ReviewReminder => ["review_reminder.subject", "review / review.due", "review.button", ""],
         K::SignInAlert => ["alert.subject", "alert / alert.address", "alert.button", ""],
@@ -216,7 +218,11 @@ mod tests {
     use crate::domain::mail::link::CODE_LIFETIME;
 
     fn kinds() -> impl Iterator<Item = TextKind> {
-        TextKind::ALL.into_iter().chain([TextKind::ConfirmSupport])
+        TextKind::ALL.into_iter().chain([
+            TextKind::ConfirmSupport,
+            TextKind::AccessActivated,
+            TextKind::RetentionShortened,
+        ])
     }
 
     fn label(text: &str) -> Label {

@@ -388,7 +388,7 @@ impl App {
                 Err(Rejection::BadRefreshToken) => return Ok(Err(BAD_REFRESH)),
                 Err(rejection) => return Err(rejection.into()),
             };
-            let (live, now) = self.keep_alive(view, account, client, (live, now), request).await?;
+            let (live, view, now) = self.keep_alive(view, account, client, (live, now), request).await?;
             let refresh = Some(Secret::new(token.to_owned()));
             let given = TokenInput {
                 client,
@@ -400,7 +400,7 @@ impl App {
                 key: sought.key,
                 moved_to: None,
             };
-            return self.openid_tokens(view, account, given, now).map(Ok);
+            return self.openid_tokens(&view, account, given, now).map(Ok);
         }
         let (next, mut action) = successor(&session, token, &mut self.repeatable(account, token)?)?;
         if let (&Action::ContinueSession(succession), None, Some(key)) = (&action, &own.key, &sought.key)

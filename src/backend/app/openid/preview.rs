@@ -11,6 +11,7 @@ use super::request::{Granted, OAuthError};
 use super::token::{ACCESS_LIFETIME, TokenInput, id_claims};
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::{App, Failure, Permit, status_lists};
+use crate::domain::openid::claimed::ClaimedGrants;
 use crate::domain::openid::client::Client;
 use crate::domain::openid::prefix::Prefixes;
 use crate::domain::openid::session::ClientSession;
@@ -129,6 +130,7 @@ fn imagined_session(
         void_until: Timestamp(0),
         key: None,
         is_delegated: false,
+        claimed: ClaimedGrants::default(),
     };
     Ok((session, own))
 }

@@ -7,6 +7,7 @@ use crate::app::refresh::successor;
 use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
 use crate::auth::token;
+use crate::domain::openid::claimed;
 use crate::domain::openid::session::{self as client_session, ClientSession};
 use crate::domain::openid::{OpenIdCommand, idle};
 use crate::domain::session::{self, Refresh, Session};
@@ -31,8 +32,8 @@ pub(super) fn session_of_refresh(
 }
 
 impl App {
-    /// Restarts the idle timeout of a session whose refresh token does not rotate, and returns the session with the time of the refresh.
-    /// Without an idle timeout, nothing is written.
+    /// Restarts the idle timeout of a session whose refresh token does not rotate, and records new claims. Without either, nothing is
+    /// written. Returns the session, and the rows and the time of the refresh.
     pub(super) async fn keep_alive(
         &self,
         view: &View,
@@ -40,13 +41,15 @@ impl App {
         client: &KnownClient,
         (session, now): (Session, Timestamp),
         request: &Request,
-    ) -> Result<(Session, Timestamp), Failure> {
-        if idle::deadline(view, account, &client.row.id, &session)?.is_none() {
-            return Ok((session, now));
+    ) -> Result<(Session, View, Timestamp), Failure> {
+        if idle::deadline(view, account, &client.row.id, &session)?.is_none()
+            && claimed::is_recorded(view, account, &session)?
+        {
+            return Ok((session, view.clone(), now));
         }
         let action = Action::OpenId(OpenIdCommand::KeepAlive { session: session.id });
         let done = self.execute_as_system_for(account, action, request).await?;
-        Ok((opened(&done, account)?, done.at))
+        Ok((opened(&done, account)?, done.view, done.at))
     }
 
     /// The valid refresh token of a session: `token`, or one of its successors if parallel requests have rotated further.

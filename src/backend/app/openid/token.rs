@@ -279,12 +279,10 @@ impl App {
             // Any group or role may shape these tokens.
             end_date::cap(view, account, &session.principal, expires_at)?
         } else {
-            describe_tokens(&client.row, &resources, &scopes).cap(
-                view,
-                account,
-                &session.principal,
-                expires_at,
-            )?
+            let scopes: Vec<_> = scopes.iter().map(String::as_str).collect();
+            let asserted =
+                end_date::Asserted::Tokens { client: &client.row.id, resources: &resources, scopes: &scopes };
+            asserted.cap(view, account, &session.principal, expires_at)?
         };
         let ahead = self.ahead(view);
         let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
@@ -338,22 +336,6 @@ impl App {
 
         let has_id_token = has("openid") && is_user && !own.is_delegated;
         Ok(Draft { access, has_id_token, omitted, lists, resources })
-    }
-}
-
-/// What tokens with these scopes assert. A scope that is not built in may be a permission, and so depend on any role.
-fn describe_tokens<'a>(
-    row: &'a client::Client,
-    resources: &'a [Label],
-    scopes: &[String],
-) -> end_date::Asserted<'a> {
-    let uses_roles = |scope: &str| matches!(scope, "roles" | "groups") || !SCOPES.contains(&scope);
-    end_date::Asserted::Tokens {
-        client: &row.id,
-        resources,
-        has_roles: scopes.iter().map(String::as_str).any(uses_roles),
-        has_groups: row.groups_claim == client::GroupsClaim::Groups
-            && scopes.iter().any(|scope| scope == "groups"),
     }
 }
 

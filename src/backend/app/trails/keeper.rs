@@ -25,8 +25,9 @@ use crate::app::changed_accounts::ChangedAccounts;
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 use crate::domain::audit::block::{BlockHead, RECORDS, number_of};
 use crate::domain::audit::released::MAX_RELEASED;
+use crate::domain::audit::retention;
 use crate::domain::audit::{self, AuditRecord, Chain, Released, TrailCommand, is_over};
-use crate::domain::settings::{self, Retention};
+use crate::domain::settings::Retention;
 use crate::domain::{AccountId, Action, Lifetime, Read, Rejection, Timestamp, account, node};
 
 /// The work that a round has found.
@@ -208,7 +209,7 @@ impl App {
     async fn end_old(&self, chain: Chain, now: Timestamp) -> Result<(), Failure> {
         let (files, rows) = (self.files_of(chain), self.cluster.view());
         let extent = Extent::of(&rows, chain)?;
-        let retention = settings::of(&rows, chain.account)?.retention;
+        let retention = retention::in_force(&rows, chain.account, now)?;
         let last = on_disk(move || last_over(&files, &extent, retention, now)).await?;
         let Some(last) = last else { return Ok(()) };
         let (first, anchor) = (last.sequence + 1, last.hash);

@@ -6,6 +6,7 @@
 use super::machine::{LinkedClients, MachineCredential};
 use super::origin::{self, AuthorSet, Authors};
 use crate::authority::{Me, permission};
+use crate::factor::unconfirmed;
 use crate::openid::client::ClientId;
 use crate::{AccountId, Context, Principal, Read, Rejection, Reply, ServiceId, Timestamp, effective};
 
@@ -68,7 +69,10 @@ pub(super) fn confirm(context: &mut Context<'_>, principal: Principal) -> Result
     }
 
     match principal {
-        Principal::User(user) => origin::confirm(context, user)?,
+        Principal::User(user) => {
+            origin::confirm(context, user)?;
+            unconfirmed::confirm(context, user)?;
+        }
         Principal::Service(service) => {
             let by = origin::of_caller(context)?;
             for machine in LinkedClients::read(context.rows, context.account)?.machines_of(service) {

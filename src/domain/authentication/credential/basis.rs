@@ -5,19 +5,21 @@
 
 use crate::access_policy::Authenticated;
 use crate::access_policy::sessions::{self as policy_sessions, Addresses};
+use crate::access_request::activation;
 use crate::factor::required::{self, Way};
 use crate::federation::exclusive;
 use crate::federation::sessions::{self as provider_sessions, Via};
 use crate::ldap::app_password::{self, AppPassword};
 use crate::openid::access::Denial;
 use crate::openid::assurance::Assurance;
+use crate::openid::claimed::ClaimedGrants;
 use crate::openid::client::ClientId;
 use crate::openid::client_case::ClientCase;
 use crate::openid::federated::{self, CredentialRef};
 use crate::openid::logout::{TargetKey, Terms};
 use crate::openid::session::{self as client_session, ClientSession};
 use crate::session::{Method, Session};
-use crate::{AccountId, Label, Principal, Read, Rejection, Timestamp, UserId, level, user};
+use crate::{AccountId, Label, Principal, Read, Rejection, SessionId, Timestamp, UserId, level, user};
 
 /// What a credential rests on: who signed in, how, and to which application.
 #[derive(Clone, Copy, Debug)]
@@ -33,6 +35,9 @@ pub struct Basis<'a> {
     authenticated: Authenticated,
     /// With the resources that its tokens are for.
     client: Option<(&'a ClientId, &'a [Label])>,
+    claimed: Option<&'a ClaimedGrants>,
+    /// A session that belongs to no application. Its assurance is read only if a rule needs it.
+    session: Option<SessionId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +64,8 @@ pub enum Lapse {
     Denied(Denial),
     /// Its client no longer allows such a session, or the consent is missing.
     ClientChanged,
+    /// Its claims have named a group or a role that the principal has lost.
+    ClaimLost,
 }
 
 impl<'a> Basis<'a> {
@@ -76,6 +83,8 @@ impl<'a> Basis<'a> {
             addresses: [None; 2],
             authenticated: Authenticated::NotApplicable,
             client: None,
+            claimed: None,
+            session: Some(session.id),
         }
     }
 
@@ -97,6 +106,8 @@ impl<'a> Basis<'a> {
             addresses,
             authenticated: Authenticated::At(own.authenticated_at),
             client: Some((&own.client, &own.resources)),
+            claimed: Some(&own.claimed),
+            session: None,
             ..Self::of_session(session)
         })
     }
@@ -119,6 +130,8 @@ impl<'a> Basis<'a> {
             addresses: sign_in.addresses,
             authenticated: Authenticated::At(sign_in.authenticated_at),
             client: Some((&key.client, &terms.resources)),
+            claimed: Some(&terms.claims.grants),
+            session: None,
         })
     }
 
@@ -139,6 +152,8 @@ impl<'a> Basis<'a> {
             addresses: [None; 2],
             authenticated: Authenticated::NotApplicable,
             client: Some((&password.client, &[])),
+            claimed: None,
+            session: None,
         })
     }
 
@@ -152,6 +167,8 @@ impl<'a> Basis<'a> {
             addresses: [None; 2],
             authenticated: Authenticated::NotApplicable,
             client: Some((client, &[])),
+            claimed: None,
+            session: None,
         }
     }
 
@@ -196,6 +213,12 @@ impl<'a> Basis<'a> {
             }
         }
 
+        if let Some(claimed) = self.claimed
+            && !claimed.are_held(rows, account, &self.principal)?
+        {
+            return Ok(Some(Lapse::ClaimLost));
+        }
+
         let Principal::User(user) = self.principal else { return Ok(None) };
         if self.lacks_mfa(rows, account, user, now)? {
             return Ok(Some(Lapse::NeedsMfa));
@@ -211,8 +234,13 @@ impl<'a> Basis<'a> {
         now: Timestamp,
     ) -> Result<bool, Rejection> {
         match self.form {
-            // A session from before the requirement continues, so that its user can add a factor. It cannot step up.
-            Form::Session | Form::SingleSignOn => Ok(false),
+            // A session from before a requirement of the account continues, so that its user can add a factor. It cannot step up.
+            Form::Session | Form::SingleSignOn if !activation::requires_mfa(rows, account, id) => Ok(false),
+            Form::Session | Form::SingleSignOn => {
+                let shown =
+                    self.session.map(|own| client_session::factors(rows, account, own)).transpose()?;
+                Ok(shown.map_or(self.assurance, |shown| Assurance::of(&shown)) == Assurance::Password)
+            }
             Form::AppPassword | Form::BoundPassword => {
                 let user = user::existing(rows, account, id)?;
                 required::lacks_mfa(rows, account, &user, Way::Standing(self.assurance), now)

@@ -115,6 +115,7 @@ pub(super) fn activate(
     factor: Factor,
     proof: proofs::Factor,
 ) -> Result<Reply, Rejection> {
+    super::unconfirmed::note(context, user)?;
     step_up::protect(context, user)?;
     step_up::record_added(context, factor.id)?;
     first::switch_on(context, user)?;

@@ -15,6 +15,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{has_any, recent};
+use crate::access_request::activation;
 use crate::credential::Revocation;
 use crate::rows::tables;
 use crate::{
@@ -39,7 +40,7 @@ pub struct RememberedDevice {
 /// The most devices of one user. A new one replaces the oldest.
 const MAX_DEVICES: usize = 10;
 
-/// The devices that can replace the second factor of the user now, the oldest first.
+/// The devices that are still remembered, the oldest first.
 pub fn devices_of(
     rows: &dyn Read,
     account: AccountId,
@@ -54,6 +55,19 @@ pub fn devices_of(
         policy.devices_void_until < device.created_at && now < ends
     });
     Ok(devices)
+}
+
+/// Those that can replace the second factor now: none during an activation that requires MFA.
+pub fn usable_devices_of(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    now: Timestamp,
+) -> Result<Vec<RememberedDevice>, Rejection> {
+    if activation::requires_mfa(rows, account, user) {
+        return Ok(Vec::new());
+    }
+    devices_of(rows, account, user, now)
 }
 
 /// Remembers a device, if its user has just verified a second factor there. Replaces a device with the same id.
@@ -86,7 +100,7 @@ pub(super) fn remember(
 
 /// Uses a device in place of a second factor and records that. This works only while the user has a usable second factor.
 pub(super) fn prove(context: &mut Context<'_>, user: UserId, id: DeviceId) -> Result<(), Rejection> {
-    let known = devices_of(context.rows, context.account, user, context.at)?;
+    let known = usable_devices_of(context.rows, context.account, user, context.at)?;
     let found = known.into_iter().find(|device| device.id == id).ok_or(Rejection::BadCredentials)?;
     if !has_any(context.rows, context.account, user)? {
         return Err(Rejection::BadCredentials);

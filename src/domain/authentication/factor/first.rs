@@ -228,6 +228,7 @@ pub(crate) fn enrol(
             FactorKind::Passkey(passkey.clone())
         }
     };
+    super::unconfirmed::note(context, whose)?;
     step_up::protect(context, whose)?;
     apps::forget_waiting(context, whose)?;
     credential::revoke_within(

@@ -62,13 +62,14 @@ pub(crate) fn remember_address(context: &mut Context<'_>, user: &user::User) -> 
     TRUSTED_EMAIL.put(context.rows, account, key, &TrustedEmail::only(user.email.clone()))
 }
 
-fn guards_activation(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
-    // A group that the user is in counts too: the factor outlasts the membership.
+/// A group that the user is in counts too: a factor outlasts the membership.
+pub(super) fn can_activate(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
     let walk = GuardWalk::new(rows, account);
-    if !walk.has_eligible()
-        || !mail::is_configured(rows)?
-        || walk.list_activatable(&walk.all_groups_of(&Principal::User(id))?)?.is_empty()
-    {
+    Ok(walk.has_eligible() && !walk.list_activatable(&walk.all_groups_of(&Principal::User(id))?)?.is_empty())
+}
+
+fn guards_activation(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
+    if !mail::is_configured(rows)? || !can_activate(rows, account, id)? {
         return Ok(false);
     }
 

@@ -88,6 +88,7 @@ pub(super) fn add(
     must_be_new(context, user, passkey)?;
     // A security key gives as much as a passkey whenever it says that it has verified its user.
     first::check_caller(context, user, Assurance::Passkey)?;
+    super::unconfirmed::note(context, user)?;
     step_up::protect(context, user)?;
     step_up::record_added(context, id)?;
     if passkey.is_security_key

@@ -1,6 +1,7 @@
 //! Decides who needs MFA, and what that means for each way in.
 
 use super::{Factor, has_any, usable};
+use crate::access_request::activation;
 use crate::federation::sessions;
 use crate::openid::assurance::Assurance;
 use crate::openid::session as proofs;
@@ -68,7 +69,7 @@ pub(crate) fn turn_on_mfa(rows: &dyn Read, account: AccountId, factors: &[Factor
 }
 
 /// Whether the user needs a second factor to sign in: the user has an authenticator app, a phone or a security key, or the
-/// account requires one by now.
+/// account or an activation requires one by now.
 pub fn is_required(
     rows: &dyn Read,
     account: AccountId,
@@ -99,7 +100,7 @@ fn is_required_with(
     factors: &[Factor],
     now: Timestamp,
 ) -> Result<bool, Rejection> {
-    if turn_on_mfa(rows, account, factors) {
+    if turn_on_mfa(rows, account, factors) || activation::requires_mfa(rows, account, user.id) {
         return Ok(true);
     }
     // The grace period applies only to users without a second factor.

@@ -169,18 +169,11 @@ pub(crate) fn trust_address(
 fn requested(context: &mut Context<'_>, id: UserId, email: &Email, is_link: bool) -> Result<(), Rejection> {
     let (account, key) = (context.account, id.uuid().as_bytes());
     if !is_address_guarded(context.rows, account, id)? {
-        return Ok(());
+        return note_unguarded(context, id, email, is_link);
     }
     let present = user::existing(context.rows, account, id)?.email;
-    let is_trusted = match context.caller {
-        Caller::SignedIn { principal, session, .. } if *principal == Principal::User(id) => {
-            may_choose_address(context, id, *session)?
-        }
-        // An application requests links for its users, who may have given it only the password.
-        Caller::SignedIn { principal: Principal::Service(_), .. } => !is_link,
-        Caller::SignedIn { .. } | Caller::System | Caller::KeyHolder(_) => true,
-        Caller::Anonymous => false,
-    };
+    let is_trusted =
+        is_caller_trusted(context, id, is_link, |session| may_choose_address(context, id, session))?;
     let is_present = is_same(context.level, present.as_ref(), Some(email));
     // Some clients send all fields of a user to change one.
     if is_present && !(is_link && is_trusted) {
@@ -193,6 +186,40 @@ fn requested(context: &mut Context<'_>, id: UserId, email: &Email, is_link: bool
         trusted.next = is_trusted.then(|| email.clone());
     }
     tables::TRUSTED_EMAIL.put(context.rows, account, key, &trusted)
+}
+
+/// Whether the caller may choose where the user's codes go. `decide_own` decides for a session of that user.
+fn is_caller_trusted(
+    context: &Context<'_>,
+    id: UserId,
+    is_link: bool,
+    decide_own: impl FnOnce(SessionId) -> Result<bool, Rejection>,
+) -> Result<bool, Rejection> {
+    match context.caller {
+        Caller::SignedIn { principal, session, .. } if *principal == Principal::User(id) => {
+            decide_own(*session)
+        }
+        // An application requests links for its users, who may have given it only the password.
+        Caller::SignedIn { principal: Principal::Service(_), .. } => Ok(!is_link),
+        Caller::SignedIn { .. } | Caller::System | Caller::KeyHolder(_) => Ok(true),
+        Caller::Anonymous => Ok(false),
+    }
+}
+
+/// A code at an address that the password alone has chosen proves no more than that password.
+fn note_unguarded(
+    context: &mut Context<'_>,
+    id: UserId,
+    email: &Email,
+    is_link: bool,
+) -> Result<(), Rejection> {
+    let Some(row) = user::find(context.rows, context.account, id)? else { return Ok(()) };
+    if is_same(context.level, row.value.email.as_ref(), Some(email))
+        || is_caller_trusted(context, id, is_link, |_| Ok(false))?
+    {
+        return Ok(());
+    }
+    super::unconfirmed::note(context, id)
 }
 
 /// Moves the trust to the address of a link that a trusted caller requested.

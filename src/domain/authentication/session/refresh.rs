@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Live, Session, TokenProfile, find_live, live, opened, replaced, save};
 use crate::offboarding::last_use;
+use crate::openid::claimed;
 use crate::rows::tables;
 use crate::{
     AccountId, Action, Context, Lifetime, Read, Rejection, Reply, SecretHash, SessionId, Timestamp, audit,
@@ -203,7 +204,7 @@ pub(crate) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<R
     if pointer.generation != generation {
         let is_last = pointer.generation + 1 == generation;
         if is_answered_again(context, &session, &pointer.generation.to_be_bytes(), is_last)? {
-            return Ok(opened(&session));
+            return reissue(context, &session);
         }
         return end_on_reuse(context, &mut session);
     }
@@ -215,7 +216,7 @@ pub(crate) fn rotate(context: &mut Context<'_>, rotation: &Rotation) -> Result<R
     last_use::note_refresh(context, &session)?;
     save(context, &session)?;
     add_refresh(context, session.id, rotation.next, generation + 1)?;
-    Ok(opened(&session))
+    reissue(context, &session)
 }
 
 /// Does the same for tokens with a family, and keeps no row for each token. Also writes the audit records: the end of
@@ -242,11 +243,17 @@ pub(crate) fn succeed(context: &mut Context<'_>, succession: &Succession) -> Res
     let is_like_the_last = family.written == written;
     session.refresh = Refresh::Family(Family { written, ..family });
     save(context, &session)?;
-    let reply = opened(&session);
+    let reply = reissue(context, &session)?;
     if !is_like_the_last {
         audit::append(context, &Action::ContinueSession(*succession), &reply)?;
     }
     Ok(reply)
+}
+
+/// The reply for which a node signs new tokens, with the claims as they are now.
+fn reissue(context: &mut Context<'_>, session: &Session) -> Result<Reply, Rejection> {
+    claimed::record(context, session.id, session.principal, session.expires_at)?;
+    Ok(opened(session))
 }
 
 /// Whether a client that presents a used token gets the valid one. If not, the session must end.

@@ -18,6 +18,7 @@ use crate::access_review::store::ReviewPart;
 use crate::account::Account;
 use crate::alert::AlertSettings;
 use crate::alert::state::AlertRow;
+use crate::audit::retention::RetentionChange;
 use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
 use crate::cluster::{ClusterSecrets, SetupOffer};
@@ -70,6 +71,7 @@ use crate::level::{
     HOSTED_FLOWS, IMPORT_DETAILS, IMPORTS, INVITATION_PROFILES, LDAP, LDAP_SOURCES, MAILS, ONBOARDING,
     OPENID, RESOURCE_GUARDS, SAML, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, WEBHOOK_HEADERS,
 };
+use crate::level::{CLAIMED_GRANTS, RETENTION_DELAY, STRICT_MFA};
 use crate::level::{CLIENT_PROFILES, REQUESTED_CLAIMS};
 use crate::level::{DIRECTORY_IMPORTS, IMPORTED_NAME_IDS};
 use crate::level::{END_DATES, GUARDS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, PURGES, RESOURCES, WORKLOADS};
@@ -94,6 +96,7 @@ use crate::openid::Base;
 use crate::openid::access::Access;
 use crate::openid::api_access::{ApiAccess, ApiSession};
 use crate::openid::assertion::UsedAssertion;
+use crate::openid::claimed::ClaimMark;
 use crate::openid::client::Client;
 use crate::openid::consent::Consent;
 use crate::openid::cutoff::Cutoff;
@@ -694,6 +697,15 @@ tables! {
     UNCHECKED_CREATIONS: bool = 0x102, since EARLIER_DEFAULTS, restore KeepCurrent, times none;
     /// The last restore into a cluster that did not have the account.
     ARRIVED_AT: Timestamp = 0x103, since EARLIER_DEFAULTS, restore KeepCurrent, times shift;
+    /// By client ID.
+    CLIENT_TRACKS_CLAIMS: () = 0x104, since CLAIMED_GRANTS, restore FromBackup, times none;
+    /// By `g` and a group, or `r` and a role.
+    CLAIM_MARK: ClaimMark = 0x105, since CLAIMED_GRANTS, restore OnlyCurrent, times dropped, exempt always;
+    /// By group.
+    GROUP_STRICT_MFA: () = 0x106, since STRICT_MFA, restore FromBackup, times none;
+    /// By user id.
+    UNCONFIRMED_MFA: () = 0x107, since STRICT_MFA, restore KeepCurrent, times none;
+    RETENTION_CHANGE: RetentionChange = 0x108, since RETENTION_DELAY, restore KeepCurrent, times shift;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;

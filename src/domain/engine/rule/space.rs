@@ -101,7 +101,7 @@ impl Action {
             Self::SetUserStatus { status, .. } => *status != UserStatus::Active,
             Self::SetServiceStatus { active, .. } => !active,
             Self::UpdateRole { changes, .. } => changes.add.is_empty() && changes.description.is_none(),
-            // A shorter retention deletes archived audit records.
+            // A shorter retention deletes archived audit records, and its delay should start now.
             Self::ChangeSettings(changes) => {
                 SettingsChanges { retention: None, ..changes.clone() } == SettingsChanges::default()
             }
@@ -575,7 +575,7 @@ impl StatusListCommand {
 impl TrailCommand {
     fn frees_space(&self) -> bool {
         match self {
-            Self::Release { .. } | Self::Forget { .. } => true,
+            Self::Release { .. } | Self::Forget { .. } | Self::ConfirmRetention(_) => true,
         }
     }
 }

@@ -39,6 +39,11 @@ pub enum AccessRequestCommand {
     ClearUp {
         requests: Vec<AccessRequestId>,
     },
+    /// Sets `strict_mfa` of a group that has the field `requests`.
+    SetStrictMfa {
+        group: GroupId,
+        is_on: bool,
+    },
 }
 
 impl Rule for AccessRequestCommand {
@@ -46,6 +51,7 @@ impl Rule for AccessRequestCommand {
         let signed_in = Spec::new(level::ACCESS_REQUESTS, Callers::SignedIn);
         match self {
             Self::Configure { .. } => signed_in,
+            Self::SetStrictMfa { .. } => Spec::new(level::STRICT_MFA, Callers::SignedIn),
             // The guards must have seen each earlier change of eligibility.
             Self::Create { .. } | Self::Approve { .. } | Self::Deny { .. } | Self::Cancel { .. } => {
                 signed_in.standalone("an access request is a command of its own")
@@ -63,6 +69,10 @@ impl Rule for AccessRequestCommand {
                 if settings::of(me.rows(), me.account(), *group)? == *new {
                     return me.need(permission::WRITE_GROUPS);
                 }
+                me.add_to_group(*group)?;
+                me.manage_all()
+            }
+            Self::SetStrictMfa { group, .. } => {
                 me.add_to_group(*group)?;
                 me.manage_all()
             }
@@ -87,14 +97,16 @@ impl Rule for AccessRequestCommand {
             Self::Configure { group, settings: new } => {
                 settings::of(context.rows, context.account, *group)? != *new
             }
-            Self::Approve { .. } => true,
+            Self::Approve { .. } | Self::SetStrictMfa { .. } => true,
             Self::Create { .. } | Self::Deny { .. } | Self::Cancel { .. } | Self::ClearUp { .. } => false,
         })
     }
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Configure { group, .. } => vec![Effect::Changes(Audited::Group(*group))],
+            Self::Configure { group, .. } | Self::SetStrictMfa { group, .. } => {
+                vec![Effect::Changes(Audited::Group(*group))]
+            }
             Self::Create { .. }
             | Self::Approve { .. }
             | Self::Deny { .. }
@@ -106,6 +118,7 @@ impl Rule for AccessRequestCommand {
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
             Self::Configure { group, settings: new } => settings::set(context, *group, new.as_ref()),
+            Self::SetStrictMfa { group, is_on } => settings::set_strict_mfa(context, *group, *is_on),
             Self::Create { request, reason, duration } => {
                 submission::create(context, request, reason, *duration)
             }
@@ -120,7 +133,9 @@ impl Rule for AccessRequestCommand {
 
     fn audit(&self, reply: &Reply) -> (&'static str, String) {
         match self {
-            Self::Configure { group, .. } => ("group.update", Resource::Group(*group).to_string()),
+            Self::Configure { group, .. } | Self::SetStrictMfa { group, .. } => {
+                ("group.update", Resource::Group(*group).to_string())
+            }
             Self::Create { request, .. } if *reply == Reply::Done => {
                 ("access-request.create", request.to_string())
             }
@@ -138,7 +153,9 @@ impl AccessRequestCommand {
         match self {
             Self::Configure { settings, .. } => settings.is_none(),
             Self::Cancel { .. } | Self::ClearUp { .. } => true,
-            Self::Create { .. } | Self::Approve { .. } | Self::Deny { .. } => false,
+            Self::Create { .. } | Self::Approve { .. } | Self::Deny { .. } | Self::SetStrictMfa { .. } => {
+                false
+            }
         }
     }
 }

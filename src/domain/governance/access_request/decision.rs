@@ -2,7 +2,8 @@
 
 use super::store::{self, OpenIndex};
 use super::{
-    AccessRequest, RequestGrant, RequestRef, RequestSettings, RequestState, is_eligible, parse_text, settings,
+    AccessRequest, RequestGrant, RequestRef, RequestSettings, RequestState, activation, is_eligible,
+    parse_text, settings,
 };
 use crate::apply::perform_authorized;
 use crate::authority::Caller;
@@ -63,7 +64,7 @@ pub(super) fn cancel_open(context: &mut Context<'_>, request: AccessRequest) -> 
             set_member(context, of, *end, &by)?;
         }
         Some(_) => {
-            OpenIndex::Activations.remove(context, of)?;
+            activation::close(context, of)?;
             group::remove(context, of.group, &of.member())?;
             end_date::keep_out(context, of.group, of.member())?;
             // A restore runs outside the guards.

@@ -89,7 +89,7 @@ impl Lapses {
             for request in OpenIndex::Pending.list(context.rows, account, Some(*user))? {
                 cancel(context, request, "the user is not active")?;
             }
-            if *is_deleted && room > 0 {
+            if *is_deleted && room > 0 && !super::keeps_texts(context.rows, account, *user)? {
                 let page = store::list_newest(context.rows, account, Some(*user), None, room)?;
                 room -= page.len();
                 page.into_iter().try_for_each(|request| store::update(context, request.without_texts()))?;
@@ -161,7 +161,7 @@ fn close_ended(
             continue;
         }
 
-        OpenIndex::Activations.remove(context, &of)?;
+        super::activation::close(context, &of)?;
         // A restore would bring it back as a membership that outlasts its eligibility.
         let membership = Expiring::Member(of.group, of.member());
         if !membership.exists(context.rows, account)? && !membership.has_expired(context.rows, account) {
@@ -173,7 +173,8 @@ fn close_ended(
 
 fn record_removal(context: &mut Context<'_>, user: UserId, group: GroupId) -> Result<(), Rejection> {
     for mut request in store::list_for_membership(context.rows, context.account, user, group)? {
-        if request.is_removed(context.rows, context.account, context.at)?
+        if request.state == RequestState::Approved
+            && request.is_removed(context.rows, context.account, context.at)?
             && let Some(grant) = request.grant.as_mut().filter(|grant| grant.removed_at.is_none())
         {
             grant.removed_at = Some(context.at);

@@ -70,6 +70,11 @@ pub fn of(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Option<
     Ok(tables::GROUP_REQUESTS.get(rows, account, group.uuid().as_bytes())?.map(|row| row.value))
 }
 
+/// See [`super::activation`]. It is removed with the settings, and applies to later activations.
+pub fn has_strict_mfa(rows: &dyn Read, account: AccountId, group: GroupId) -> bool {
+    tables::GROUP_STRICT_MFA.has(rows, account, group.uuid().as_bytes())
+}
+
 /// Whether any group of the account can be requested.
 pub fn has_any(rows: &dyn Read, account: AccountId) -> bool {
     tables::GROUP_REQUESTS.count(rows, account, &[], 1) > 0
@@ -109,6 +114,29 @@ pub(super) fn set(
     save(context, id, new)?;
     group::touch(context, id)?;
     check_limits(context.rows, context.account)?;
+    Ok(Reply::Changed(true))
+}
+
+pub(super) fn set_strict_mfa(
+    context: &mut Context<'_>,
+    id: GroupId,
+    is_on: bool,
+) -> Result<Reply, Rejection> {
+    group::existing(context, id)?;
+    if has_strict_mfa(context.rows, context.account, id) == is_on {
+        return Ok(Reply::Changed(false));
+    }
+    if of(context.rows, context.account, id)?.is_none() {
+        return Err(Rejection::invalid("requests.strict_mfa", "the group takes no requests"));
+    }
+
+    tables::GROUP_STRICT_MFA.set(
+        context.rows,
+        context.account,
+        id.uuid().as_bytes(),
+        is_on.then_some(&()),
+    )?;
+    group::touch(context, id)?;
     Ok(Reply::Changed(true))
 }
 
@@ -209,6 +237,9 @@ fn save(context: &mut Context<'_>, id: GroupId, new: Option<&RequestSettings>) -
     let account = context.account;
     let before = list_activating(context.rows, account, id)?;
     tables::GROUP_REQUESTS.set(context.rows, account, id.uuid().as_bytes(), new)?;
+    if new.is_none() {
+        tables::GROUP_STRICT_MFA.set(context.rows, account, id.uuid().as_bytes(), None)?;
+    }
     let after = list_activating(context.rows, account, id)?;
 
     for one in before.symmetric_difference(&after) {

@@ -7,6 +7,7 @@
 //! | `u`, user, number | its number |
 //! | `g`, user, group, number | its number |
 //! | `p` or `a`, user, group | the number of a pending request, or of an open activation |
+//! | `s`, user, group | the same for an open activation with `strict_mfa` |
 
 use serde::{Deserialize, Serialize};
 
@@ -26,11 +27,17 @@ pub(crate) enum RequestRow {
 pub(super) enum OpenIndex {
     Pending,
     Activations,
+    /// Those of the activations that require MFA of all sessions.
+    StrictActivations,
 }
 
 impl OpenIndex {
     pub(super) fn has(self, rows: &dyn Read, account: AccountId, user: UserId, group: GroupId) -> bool {
         tables::ACCESS_REQUEST.has(rows, account, &self.key(user, group))
+    }
+
+    pub(super) fn has_any(self, rows: &dyn Read, account: AccountId, user: UserId) -> bool {
+        tables::ACCESS_REQUEST.count(rows, account, &prefix(self.tag(), Some(user)), 1) > 0
     }
 
     pub(super) fn find(
@@ -66,10 +73,11 @@ impl OpenIndex {
         tables::ACCESS_REQUEST.set(context.rows, context.account, &self.key(of.user, of.group), None)
     }
 
-    const fn tag(self) -> u8 {
+    pub(super) const fn tag(self) -> u8 {
         match self {
             Self::Pending => b'p',
             Self::Activations => b'a',
+            Self::StrictActivations => b's',
         }
     }
 

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use super::store::{self, OpenIndex};
 use super::{
-    AccessRequest, DAY, MAX_ACTIVATIONS, MAX_PENDING, MAX_REQUESTS_A_DAY, RequestRef, RequestState, decision,
+    AccessRequest, DAY, MAX_PENDING, MAX_REQUESTS_A_DAY, RequestRef, RequestState, activation, decision,
     parse_text, settings, upkeep,
 };
 use crate::authority::{Me, is_allowed, permission};
 use crate::credential::origin;
 use crate::mail::administrators;
 use crate::mail::outbox::{self, Notice};
-use crate::{Context, Lifetime, Principal, Rejection, Reply, UserId, delegation, factor, group, mail};
+use crate::{Context, Lifetime, Principal, Rejection, Reply, UserId, delegation, group, mail};
 
 pub(super) fn create(
     context: &mut Context<'_>,
@@ -43,7 +43,7 @@ pub(super) fn create(
         grant: None,
     };
     store::insert(context, &request)?;
-    if request.is_activation { activate(context, request) } else { submit(context, &request) }
+    if request.is_activation { activation::activate(context, request) } else { submit(context, &request) }
 }
 
 fn check_new(context: &Context<'_>, of: &RequestRef, may_extend: bool) -> Result<(), Rejection> {
@@ -80,30 +80,7 @@ fn submit(context: &mut Context<'_>, request: &AccessRequest) -> Result<Reply, R
     Ok(Reply::Done)
 }
 
-fn activate(context: &mut Context<'_>, request: AccessRequest) -> Result<Reply, Rejection> {
-    check_factor(context, request.reference.user)?;
-    let open = OpenIndex::Activations.count(context.rows, context.account, MAX_ACTIVATIONS);
-    check_room("open activations", open, MAX_ACTIVATIONS)?;
-
-    OpenIndex::Activations.add(context, &request)?;
-    let grant = decision::grant(context, &request.reference, request.duration)?;
-    decision::record(context, AccessRequest { state: RequestState::Approved, grant, ..request })?;
-    Ok(Reply::Changed(true))
-}
-
-fn check_factor(context: &Context<'_>, user: UserId) -> Result<(), Rejection> {
-    if let Some(session) = context.caller.session()
-        && factor::has_verified_factor(context.rows, context.account, session, context.at)?
-    {
-        return Ok(());
-    }
-    if factor::has_any(context.rows, context.account, user)? {
-        return Err(Rejection::ProofTooOld);
-    }
-    Err(Rejection::Forbidden("a sign-in with MFA within the last 10 minutes".to_owned()))
-}
-
-fn check_room(what: &str, count: usize, limit: usize) -> Result<(), Rejection> {
+pub(super) fn check_room(what: &str, count: usize, limit: usize) -> Result<(), Rejection> {
     if count < limit {
         Ok(())
     } else {

@@ -1,7 +1,9 @@
 //! Tests requests and activations with commands in log order.
 
+mod activations;
 mod boundaries;
 mod first_factors;
+mod retentions;
 
 use uuid::Uuid;
 

@@ -27,7 +27,7 @@ struct Retention {
 impl Retention {
     fn read(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Self, Rejection> {
         // The daily limit counts the stored requests.
-        let kept_for = crate::settings::of(rows, account)?.retention.acts.max(DAY);
+        let kept_for = audit::retention::in_force(rows, account, now)?.acts.max(DAY);
         Ok(Self { account, now, kept_for, newest: store::newest_number(rows, account)? })
     }
 
@@ -46,7 +46,7 @@ impl Retention {
         }
 
         let has_lost_user =
-            !request.reason.is_empty() && !request.reference.member().exists(rows, self.account)?;
+            !request.reason.is_empty() && !super::keeps_texts(rows, self.account, request.reference.user)?;
         Ok(has_lost_user.then_some(Chore::EraseTexts))
     }
 

@@ -177,7 +177,11 @@ impl<'r> RequestViewer<'r> {
     }
 
     fn redact(&self, request: AccessRequest) -> Result<AccessRequest, Rejection> {
-        let has_user = request.reference.member().exists(self.newest, self.account)?;
-        Ok(if has_user { request } else { request.without_texts() })
+        let is_shown = if self.is_auditor {
+            super::keeps_texts(self.newest, self.account, request.reference.user)?
+        } else {
+            request.reference.member().exists(self.newest, self.account)?
+        };
+        Ok(if is_shown { request } else { request.without_texts() })
     }
 }

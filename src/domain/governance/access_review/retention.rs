@@ -2,7 +2,7 @@
 
 use super::{ReviewId, store};
 use crate::rows::tables::{ACCESS_REVIEW, ACCESS_REVIEW_PART};
-use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, settings};
+use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, audit};
 
 const ROWS_AT_ONCE: usize = 500;
 
@@ -17,7 +17,7 @@ pub fn find_expired(
     };
     let id = store::review_in(&mark)?;
 
-    let retention = settings::of(rows, account)?.retention.acts;
+    let retention = audit::retention::in_force(rows, account, now)?.acts;
     let closed_at = store::find(rows, account, id)?.and_then(|review| review.closed_at);
     Ok(closed_at.is_none_or(|at| at.plus(retention) <= now).then_some((id, mark)))
 }

@@ -66,6 +66,20 @@ impl<'r> Reviewer<'r> {
         Self::new(rows, account, principal, behind, Box::new(may))
     }
 
+    /// The creator of a review, in whose name it removes members at its due date.
+    pub(super) fn of_creator(
+        rows: &'r dyn Read,
+        account: AccountId,
+        principal: Principal,
+        now: Timestamp,
+    ) -> Result<Self, Rejection> {
+        let known: Rc<KnownRights> = Rc::default();
+        let may = move |action: &Action| {
+            Me::of_author(rows, account, &principal).is_ok_and(|me| me.knowing(&known).may(action).is_ok())
+        };
+        Ok(Self { may: Box::new(may), ..Self::of_principal(rows, account, principal, now)? })
+    }
+
     fn new(
         rows: &'r dyn Read,
         account: AccountId,

@@ -61,7 +61,9 @@ pub(super) fn describe(context: &Context<'_>, before: &Facts, after: &Facts) -> 
 fn read_group(rows: &dyn Read, account: AccountId, id: GroupId) -> Result<Option<Facts>, Rejection> {
     let managed = tables::MANAGED_GROUP.get(rows, account, id.uuid().as_bytes())?;
     let external_id = managed.and_then(|row| row.value.external_id).map(Value::withheld);
-    let requests = crate::access_request::settings::of(rows, account, id)?.as_ref().map(Facts::of_requests);
+    let is_strict = crate::access_request::settings::has_strict_mfa(rows, account, id);
+    let requests = crate::access_request::settings::of(rows, account, id)?
+        .map(|settings| Facts::of_requests(&settings).with_flag("strict_mfa", is_strict));
 
     let facts = group::find(rows, account, id)?.map(|row| Facts::of_group(&row.value));
     Ok(facts.map(|facts| facts.with_value("externalId", external_id).with_section("requests", requests)))

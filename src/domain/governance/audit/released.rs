@@ -13,11 +13,12 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
-use super::{AuditHead, Trail, get, head, is_over};
-use crate::authority::{Me, system_only};
+use super::{AuditHead, Trail, get, head, is_over, retention};
+use crate::authority::{Me, permission, system_only};
 use crate::rows::tables;
 use crate::rule::{Callers, Effect, Rule, Spec};
-use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, level, node, settings};
+use crate::settings::Retention;
+use crate::{AccountId, Context, Read, Rejection, Reply, Timestamp, level, node};
 
 /// The last record of a trail that was removed from the rows; zeros if there is none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +27,7 @@ pub struct Released {
     pub hash: [u8; 32],
 }
 
-/// Commands of the leader about the records of a trail. New variants go at the end: the log stores variants by their
+/// Commands about the records of a trail. New variants go at the end: the log stores variants by their
 /// number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TrailCommand {
@@ -48,6 +49,8 @@ pub enum TrailCommand {
         anchor: [u8; 32],
         newest_at: Timestamp,
     },
+    /// Confirms that this shorter retention may apply.
+    ConfirmRetention(Retention),
 }
 
 /// The most records that one command removes from the rows.
@@ -65,20 +68,24 @@ impl Rule for TrailCommand {
             Self::Release { .. } | Self::Forget { .. } => Spec::new(level::HISTORY, Callers::System)
                 .standalone("records leave a trail by a command of their own")
                 .unaudited(),
+            Self::ConfirmRetention(_) => Spec::new(level::RETENTION_DELAY, Callers::SignedIn),
         }
     }
 
-    fn authorize(&self, _: &Me<'_>) -> Result<(), Rejection> {
-        Err(system_only())
+    fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
+        match self {
+            Self::Release { .. } | Self::Forget { .. } => Err(system_only()),
+            Self::ConfirmRetention(_) => me.need(permission::EVERYTHING),
+        }
     }
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
-        Ok(false)
+        Ok(matches!(self, Self::ConfirmRetention(_)))
     }
 
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
-            Self::Release { .. } | Self::Forget { .. } => vec![],
+            Self::Release { .. } | Self::Forget { .. } | Self::ConfirmRetention(_) => vec![],
         }
     }
 
@@ -92,11 +99,15 @@ impl Rule for TrailCommand {
                 let last = Released { sequence: first.saturating_sub(1), hash: *anchor };
                 forget(context, *trail, last, *newest_at)
             }
+            Self::ConfirmRetention(seen) => retention::confirm(context, *seen),
         }
     }
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {
-        ("trail", String::new())
+        match self {
+            Self::Release { .. } | Self::Forget { .. } => ("trail", String::new()),
+            Self::ConfirmRetention(_) => ("retention.confirm", "settings".to_owned()),
+        }
     }
 }
 
@@ -141,7 +152,7 @@ fn forget(
     if !is_in_files || last.sequence >= head.sequence {
         return Err(Rejection::Misplaced(format!("record {} does not end in a file", last.sequence)));
     }
-    let retention = settings::of(context.rows, context.account)?.retention;
+    let retention = retention::in_force(context.rows, context.account, context.at)?;
     if !is_over(retention, trail, head.sequence - last.sequence, newest_at, context.at) {
         return Err(Rejection::Misplaced(format!("record {} is still kept", last.sequence)));
     }

@@ -70,7 +70,7 @@ fn what_strangers_name_at_length_is_cut_once_all_nodes_do_so() {
 
 #[test]
 fn what_was_done_is_kept_for_as_long_as_the_account_says() {
-    let kept_ms = settings::Settings::default().retention.acts.0;
+    let kept_ms = crate::settings::Settings::default().retention.acts.0;
     assert!(kept_ms >= DAY_MS);
     for (later, first) in [(kept_ms, 1), (kept_ms + 1, 2)] {
         let mut rows = MemoryRows::default();

@@ -6,13 +6,14 @@ use super::{Expiring, earliest, or_never};
 use crate::access_policy::{self, PolicyState, Target};
 use crate::access_request::eligibility;
 use crate::group::{self, nested};
-use crate::openid::access;
-use crate::openid::client::ClientId;
+use crate::openid::client::{self, ClientId, GroupsClaim};
 use crate::openid::mapping::{self, Source};
 use crate::openid::options::{self, SharedGroups};
+use crate::openid::session::OFFLINE_ACCESS;
+use crate::openid::{access, api_access, keycloak};
 use crate::saml::application::Attribute;
 use crate::{
-    AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, Timestamp, effective, membership,
+    AccountId, GroupId, Label, Principal, Read, Rejection, RoleName, Timestamp, effective, membership, role,
 };
 
 /// What an application is told about a principal. Each also says that the access rules and policies admit the principal.
@@ -22,22 +23,28 @@ pub enum Asserted<'a> {
         client: &'a ClientId,
         attributes: &'a [Attribute],
     },
-    /// An access token in the standard format, and its ID token.
+    /// An access token, and its ID token.
     Tokens {
         client: &'a ClientId,
         resources: &'a [Label],
-        has_roles: bool,
-        has_groups: bool,
+        scopes: &'a [&'a str],
     },
 }
 
 /// The groups and roles on which an assertion depends.
 #[derive(Default)]
-struct UsedGrants {
+pub(crate) struct UsedGrants {
     groups: BTreeSet<GroupId>,
     roles: BTreeSet<RoleName>,
     has_all_groups: bool,
     has_all_roles: bool,
+    /// Scopes that may be permissions, and so depend on each role that grants them.
+    permissions: Vec<String>,
+}
+
+/// Whether a token with this scope can depend on the groups or roles of its principal. The API reads those at each request.
+pub(crate) fn reveals_grants(scope: &str) -> bool {
+    !matches!(scope, "openid" | "profile" | "email" | OFFLINE_ACCESS | api_access::SCOPE)
 }
 
 impl Asserted<'_> {
@@ -61,37 +68,86 @@ impl Asserted<'_> {
     }
 
     fn read_grants(&self, rows: &dyn Read, account: AccountId) -> Result<UsedGrants, Rejection> {
-        let mut used = UsedGrants::default();
-        match *self {
-            Self::Saml { client, attributes } => {
-                used.add_admission(rows, account, &access::list_guarding(rows, account, (client, &[]))?)?;
-                for attribute in attributes {
-                    used.groups.extend(attribute.if_group);
-                    used.add_source(rows, account, client, &attribute.source)?;
-                }
-            }
-            Self::Tokens { client, resources, has_roles, has_groups } => {
-                let clients = access::list_guarding(rows, account, (client, resources))?;
-                used.add_admission(rows, account, &clients)?;
-                used.has_all_roles = has_roles;
-                if has_groups {
-                    used.add_source(rows, account, client, &Source::Groups)?;
-                }
+        let audience = match *self {
+            Self::Saml { client, .. } => (client, [].as_slice()),
+            Self::Tokens { client, resources, .. } => (client, resources),
+        };
 
-                for id in &clients {
-                    for claim in mapping::of(rows, account, id)? {
-                        used.groups.extend(claim.if_group);
-                        used.roles.extend(claim.if_role);
-                        used.add_source(rows, account, id, &claim.source)?;
-                    }
-                }
-            }
-        }
+        let mut used = UsedGrants::default();
+        used.add_admission(rows, account, &access::list_guarding(rows, account, audience)?)?;
+        used.add_claims(rows, account, self)?;
         Ok(used)
     }
 }
 
 impl UsedGrants {
+    pub(crate) fn has_group(&self, group: GroupId) -> bool {
+        self.has_all_groups || self.groups.contains(&group)
+    }
+
+    pub(crate) fn has_role(&self, rows: &dyn Read, account: AccountId, name: &RoleName) -> bool {
+        self.has_all_roles
+            || self.roles.contains(name)
+            || self.permissions.iter().any(|scope| role::grants(rows, account, name, scope))
+    }
+
+    pub(crate) fn add_claims(
+        &mut self,
+        rows: &dyn Read,
+        account: AccountId,
+        asserted: &Asserted<'_>,
+    ) -> Result<(), Rejection> {
+        match *asserted {
+            Asserted::Saml { client, attributes } => {
+                for attribute in attributes {
+                    self.groups.extend(attribute.if_group);
+                    self.add_source(rows, account, client, &attribute.source)?;
+                }
+            }
+            Asserted::Tokens { client, resources, scopes } => {
+                self.add_scopes(rows, account, client, scopes)?;
+                for id in &access::list_guarding(rows, account, (client, resources))? {
+                    for claim in mapping::of(rows, account, id)? {
+                        self.groups.extend(claim.if_group);
+                        self.roles.extend(claim.if_role);
+                        self.add_source(rows, account, id, &claim.source)?;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add_scopes(
+        &mut self,
+        rows: &dyn Read,
+        account: AccountId,
+        client: &ClientId,
+        scopes: &[&str],
+    ) -> Result<(), Rejection> {
+        // Any group or role may shape a token in Keycloak's format.
+        if keycloak::of(rows, account, client)?.is_some() {
+            self.has_all_groups = true;
+            self.has_all_roles = true;
+        }
+
+        for scope in scopes.iter().copied().filter(|scope| reveals_grants(scope)) {
+            match scope {
+                "roles" | "groups" => self.has_all_roles = true,
+                _ => self.permissions.push(scope.to_owned()),
+            }
+        }
+
+        // Older clients get roles in the claim `groups`.
+        if scopes.contains(&"groups")
+            && client::find(rows, account, client)?
+                .is_none_or(|row| row.value.groups_claim == GroupsClaim::Groups)
+        {
+            self.add_source(rows, account, client, &Source::Groups)?;
+        }
+        Ok(())
+    }
+
     fn add_admission(
         &mut self,
         rows: &dyn Read,
@@ -166,9 +222,8 @@ impl UsedGrants {
 
         let kept_groups = nested::above_any(rows, account, lasting)?;
         let kept_roles = effective::roles_of_groups(rows, account, &kept_groups)?;
-        let is_used = |id: GroupId| self.has_all_groups || self.groups.contains(&id);
         let is_lost = |role: &RoleName| {
-            (self.has_all_roles || self.roles.contains(role))
+            self.has_role(rows, account, role)
                 && !kept_roles.contains(role)
                 && !membership::is_member(rows, account, principal, role)
         };
@@ -176,8 +231,8 @@ impl UsedGrants {
         for (date, id) in ending {
             let above = nested::above(rows, account, id)?;
             // The group itself always counts: Keycloak's format lists only direct memberships.
-            if is_used(id)
-                || above.ids().any(|outer| is_used(outer) && !kept_groups.contains(outer))
+            if self.has_group(id)
+                || above.ids().any(|outer| self.has_group(outer) && !kept_groups.contains(outer))
                 || effective::roles_of_groups(rows, account, &above)?.iter().any(is_lost)
             {
                 return Ok(Some(date));

@@ -145,7 +145,8 @@ pub(super) fn may_repeat(
     }
 
     let limit = limit_of(rows, account, link)?;
-    if !is_allowed(Me::of(rows, account, author).and_then(|me| command.authorize(&me.limited(limit))))? {
+    if !is_allowed(Me::of_author(rows, account, author).and_then(|me| command.authorize(&me.limited(limit))))?
+    {
         return Ok(false);
     }
 
@@ -154,7 +155,7 @@ pub(super) fn may_repeat(
         return Ok(!is_administrative()?);
     }
     for former in co_authors {
-        if !is_allowed(Me::of(rows, account, &former).and_then(|me| command.authorize(&me)))? {
+        if !is_allowed(Me::of_author(rows, account, &former).and_then(|me| command.authorize(&me)))? {
             return Ok(!is_administrative()?);
         }
     }

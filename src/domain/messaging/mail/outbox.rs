@@ -159,6 +159,12 @@ pub enum Notice {
         due_at: Timestamp,
         is_reminder: bool,
     },
+    /// To administrators: a user has activated the group with this name, which gives administrative rights.
+    AccessActivated(Label, crate::GroupId),
+    /// To administrators: a shorter retention can apply from this time on.
+    RetentionShortened {
+        due_at: Timestamp,
+    },
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -278,6 +284,8 @@ impl Content {
             Self::Notice(Notice::AccessNotApproved(..)) => TextKind::AccessNotApproved,
             Self::Notice(Notice::AccessReview { is_reminder: false, .. }) => TextKind::ReviewStarted,
             Self::Notice(Notice::AccessReview { is_reminder: true, .. }) => TextKind::ReviewReminder,
+            Self::Notice(Notice::AccessActivated(..)) => TextKind::AccessActivated,
+            Self::Notice(Notice::RetentionShortened { .. }) => TextKind::RetentionShortened,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }
@@ -315,7 +323,10 @@ impl Content {
         } else if matches!(
             self,
             Self::Notice(
-                Notice::AccessRequested(..) | Notice::AccessApproved(_) | Notice::AccessNotApproved(_)
+                Notice::AccessRequested(..)
+                    | Notice::AccessApproved(_)
+                    | Notice::AccessNotApproved(_)
+                    | Notice::AccessActivated(..)
             )
         ) {
             Kind::AccessRequest

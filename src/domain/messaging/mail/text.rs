@@ -71,6 +71,9 @@ pub enum TextKind {
     /// To the reviewers of an access review.
     ReviewStarted,
     ReviewReminder,
+    /// Not in [`TextKind::ALL`], like the next: with a template, an intruder could hide it from the other administrators.
+    AccessActivated,
+    RetentionShortened,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -182,6 +185,8 @@ impl TextKind {
             Self::AccessNotApproved => ("access_not_approved", Some("group"), &[LINK]),
             Self::ReviewStarted => ("review_started", Some("due"), &[LINK]),
             Self::ReviewReminder => ("review_reminder", Some("due"), &[LINK]),
+            Self::AccessActivated => ("access_activated", Some("group"), &[LINK]),
+            Self::RetentionShortened => ("retention_shortened", Some("due"), &[LINK]),
         }
     }
 
@@ -211,6 +216,10 @@ impl TextKind {
             level::ACCESS_REVIEWS
         } else if matches!(self, Self::AccessRequested | Self::AccessApproved | Self::AccessNotApproved) {
             level::ACCESS_REQUESTS
+        } else if matches!(self, Self::AccessActivated) {
+            level::STRICT_MFA
+        } else if matches!(self, Self::RetentionShortened) {
+            level::RETENTION_DELAY
         } else {
             level::INVITATIONS
         }

@@ -13,6 +13,7 @@ use crate::access_request::store::RequestRow;
 use crate::access_request::{AccessRequest, RequestGrant};
 use crate::access_review::{AccessReview, ReviewSettings};
 use crate::account::{Account, AccountState};
+use crate::audit::retention::RetentionChange;
 use crate::audit::{AuditHead, AuditRecord, Chain, Released, Trail};
 use crate::binding::Validity;
 use crate::credential::machine::MachineAuthors;
@@ -219,6 +220,7 @@ macro_rules! has_times {
 
 has_times! {
     Account { created_at, state } but { id, owner };
+    RetentionChange { announced_at } but { in_force, requested, is_confirmed };
     AccessReview { settings, created_at, closed_at } but {
         id, created_by, first_revision, phase, mailing, sections, counts, unreviewable
     };

@@ -208,6 +208,7 @@ fn commit(
     let plan = Staged::read(context.rows, account, whole.parts, |backup| {
         Merge { now: &Ungated(context.rows), at, account, backup }.plan(options, replaced.as_ref())
     })?;
+    audit::retention::pin(context)?;
     // Now, so that no other account takes the root user's email address meanwhile.
     plan.prepare(context.rows, account)?;
 

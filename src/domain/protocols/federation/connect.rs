@@ -142,6 +142,9 @@ fn add(
     }
 
     let is_used = session::find(rows, account, attempt)?.is_some();
+    if provider.trusts_mfa && !replaces_code {
+        factor::unconfirmed::note(context, id)?;
+    }
     let is_new = identity::add_with_notice(
         context,
         id,

@@ -185,6 +185,12 @@ pub enum ClientSetting {
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
     if settings
         .iter()
+        .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::RevokesOnLostClaims(_))))
+    {
+        return level::CLAIMED_GRANTS;
+    }
+    if settings
+        .iter()
         .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::WithholdsScopes(_))))
     {
         return level::EARLIER_DEFAULTS;

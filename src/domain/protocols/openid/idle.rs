@@ -1,10 +1,10 @@
 //! The idle timeout of applications' sessions.
 //!
 //! The exchange of a rotating refresh token is a command, which records its time. A confidential client keeps its refresh token and
-//! needs no command, so its refreshes are recorded only if it has an idle timeout.
+//! needs no command, so its refreshes are recorded only if it has an idle timeout, or gets [new claims](claimed).
 
 use super::client::ClientId;
-use super::options;
+use super::{claimed, options};
 use crate::rows::tables;
 use crate::session::{self, Refresh, Session};
 use crate::{AccountId, Context, Read, Rejection, Reply, SessionId, Timestamp};
@@ -28,5 +28,6 @@ pub(super) fn keep_alive(context: &mut Context<'_>, id: SessionId) -> Result<Rep
     })?;
     let session = Session { used_at: context.at, ..live.session };
     tables::SESSION.put(context.rows, context.account, id.uuid().as_bytes(), &session)?;
+    claimed::record(context, id, session.principal, session.expires_at)?;
     Ok(session::opened(&session))
 }

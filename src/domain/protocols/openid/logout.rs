@@ -15,6 +15,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::claimed::SignInClaims;
 use super::client::{self, ClientId};
 use super::expiry::{self, Expires};
 use super::session::Factor;
@@ -60,6 +61,9 @@ pub struct Terms {
     pub factors: Vec<Factor>,
     pub via: Option<Via>,
     pub resources: Vec<Label>,
+    /// Those of all sign-ins. Not stored if it is empty, so that earlier releases can read the row.
+    #[serde(deserialize_with = "crate::rows::added", skip_serializing_if = "SignInClaims::is_empty")]
+    pub claims: SignInClaims,
 }
 
 /// A logout token that must be delivered.
@@ -221,6 +225,9 @@ pub(super) fn track(
     if let Some(before) = tables::LOGOUT_TARGET.get(context.rows, context.account, &key)? {
         target.expires_at = target.expires_at.max(before.value.expires_at);
         target.offline_until = target.offline_until.max(before.value.offline_until);
+        if let Some((terms, earlier)) = target.terms.as_mut().zip(before.value.terms) {
+            terms.claims = earlier.claims;
+        }
     }
     expiry::put(context, &tables::LOGOUT_TARGET, &key, &target)
 }

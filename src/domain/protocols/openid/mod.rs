@@ -10,6 +10,7 @@ pub mod api_access;
 pub mod assertion;
 pub mod assurance;
 pub mod brand;
+pub mod claimed;
 pub mod cli_client;
 pub mod client;
 pub mod client_case;

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::access::{self, Access, AccessChanges};
 use super::api_access::{self, ApiAccess};
+use super::claimed;
 use super::client::{self, Client, ClientId, ClientSetting, MAX_ENTRIES};
 use super::keycloak::{self, ExtraSetting, KeycloakExtras, KeycloakFormat, KeycloakSetting};
 use super::launcher::{self, Launcher, LauncherSetting};
@@ -54,6 +55,8 @@ pub struct Options {
     pub contact_url: Option<Label>,
     /// Whether dynamic clients get none of its scopes, even if it is only an API.
     pub withholds_scopes: bool,
+    /// See [`claimed::tracks_all`].
+    pub revokes_on_lost_claims: bool,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -115,6 +118,7 @@ pub enum ClientOption {
     SendsAddress(bool),
     ContactUrl(Option<Label>),
     WithholdsScopes(bool),
+    RevokesOnLostClaims(bool),
 }
 
 impl Options {
@@ -165,6 +169,7 @@ impl Options {
             ClientOption::Profile(profile) => self.profile = profile,
             ClientOption::ContactUrl(url) => self.contact_url = url,
             ClientOption::WithholdsScopes(does) => self.withholds_scopes = does,
+            ClientOption::RevokesOnLostClaims(does) => self.revokes_on_lost_claims = does,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
@@ -217,6 +222,7 @@ impl Options {
             || self.proxy.as_ref().is_some_and(|proxy| proxy.is_wider_than(&proxy_before))
             || (self.allows_preflights && !before.allows_preflights)
             || (self.proxy.is_some() && !self.sends_address && before.sends_address)
+            || (before.revokes_on_lost_claims && !self.revokes_on_lost_claims)
             || (self.ldap.is_some() && before.ldap.is_none())
             || (self.profile.is_none() && before.profile.is_some())
             || self.shared_groups != before.shared_groups
@@ -342,6 +348,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         profile: profile::of(rows, account, client)?,
         contact_url: contact_url(rows, account, client)?,
         withholds_scopes: resource::withholds_scopes(rows, account, client)?,
+        revokes_on_lost_claims: claimed::tracks_all(rows, account, client),
     })
 }
 
@@ -576,6 +583,7 @@ pub(super) fn store(
         profile,
         contact_url,
         withholds_scopes,
+        revokes_on_lost_claims,
     } = options;
     WITHHOLDS_SCOPES.set(context, client.as_str().as_bytes(), *withholds_scopes)?;
     saml::store(context, client, saml.as_ref())?;
@@ -593,6 +601,7 @@ pub(super) fn store(
     tables::CLIENT_SENDS_ADDRESS.set(rows, account, key, sends_address.then_some(&()))?;
     tables::CLIENT_PROFILE.set(rows, account, key, profile.as_ref())?;
     tables::CLIENT_CONTACT.set(rows, account, key, contact_url.as_ref())?;
+    tables::CLIENT_TRACKS_CLAIMS.set(rows, account, key, revokes_on_lost_claims.then_some(&()))?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;

@@ -10,6 +10,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::assurance::Assurance;
+use super::claimed::{self, ClaimedGrants, SignInClaims};
 use super::client::{self, Client, ClientId};
 use super::client_case::ClientCase;
 use super::logout::Terms;
@@ -48,6 +49,9 @@ pub struct ClientSession {
     pub key: Option<Label>,
     /// Whether the client acts for the user through the token of another client (RFC 8693).
     pub is_delegated: bool,
+    /// Not stored if it is empty, so that earlier releases can read the row.
+    #[serde(deserialize_with = "crate::rows::added", skip_serializing_if = "ClaimedGrants::is_empty")]
+    pub claimed: ClaimedGrants,
 }
 
 impl ClientSession {
@@ -374,6 +378,7 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         void_until: Timestamp(0),
         key: code.key.clone(),
         is_delegated: false,
+        claimed: ClaimedGrants::default(),
     };
     check_consent(context.rows, context.account, browser.session.principal, client.as_ref(), &own)?;
     let addresses = policy_sessions::addresses_of_code(context, code)?;
@@ -404,14 +409,16 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         } else if let Principal::User(user) = opening.principal {
             let key = TargetKey { user, browser: code.browser, client: code.client.clone() };
             let factors = factors(context.rows, context.account, code.browser)?;
-            let terms = Terms { factors, via: opening.method.via(), resources: code.resources.clone() };
+            let resources = code.resources.clone();
+            let terms =
+                Terms { factors, via: opening.method.via(), resources, claims: SignInClaims::default() };
             logout::track(context, &key, code.lifetime, own.is_offline(), Some(terms))?;
             policy_sessions::note_target(context, &key, addresses, own.authenticated_at)?;
         }
     }
     let way = way_of(context.rows, context.account, code)?;
     uses::note_sign_in(context, &opening.principal, &code.client, way)?;
-    session::open_as(context, opening, &code.refresh)
+    open(context, opening, &code.refresh)
 }
 
 /// Only forward auth redeems a code for one of its callbacks without a refresh token.
@@ -459,6 +466,7 @@ pub(super) fn open_program_as(
         void_until: Timestamp(0),
         key: program.key.clone(),
         is_delegated: program.subject.is_some(),
+        claimed: ClaimedGrants::default(),
     };
     let addresses = match program.subject {
         Some(subject) => policy_sessions::terms_of(context.rows, context.account, subject)?.addresses,
@@ -487,7 +495,16 @@ pub(super) fn open_program_as(
         expires_at: context.at.plus(program.access).min(not_after),
         grant: grant(program.access),
     };
-    session::open_as(context, opening, &NewRefresh::None)
+    open(context, opening, &NewRefresh::None)
+}
+
+fn open(
+    context: &mut Context<'_>,
+    opening: session::Opening,
+    refresh: &NewRefresh,
+) -> Result<Reply, Rejection> {
+    claimed::record(context, opening.id, opening.principal, opening.expires_at)?;
+    session::open_as(context, opening, refresh)
 }
 
 /// The longest chain of exchanged tokens. Each use of the last token checks every session of the chain.
@@ -550,7 +567,7 @@ fn hand_down_proof(context: &mut Context<'_>, from: SessionId, to: SessionId) ->
     }
 }
 
-fn put(context: &mut Context<'_>, id: SessionId, own: &ClientSession) -> Result<(), Rejection> {
+pub(super) fn put(context: &mut Context<'_>, id: SessionId, own: &ClientSession) -> Result<(), Rejection> {
     tables::CLIENT_SESSION.put(context.rows, context.account, id.uuid().as_bytes(), own)
 }
 

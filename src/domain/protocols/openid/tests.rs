@@ -1,6 +1,7 @@
 //! Tests the rules of the OpenID Provider with commands in log order.
 
 mod alerts;
+mod claims;
 mod clients;
 mod factors;
 mod failures;

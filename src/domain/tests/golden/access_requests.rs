@@ -6,7 +6,9 @@ use crate::access_request::store::RequestRow;
 use crate::access_request::{
     AccessRequest, AccessRequestCommand, Eligible, RequestGrant, RequestRef, RequestSettings, RequestState,
 };
+use crate::audit::retention::RetentionChange;
 use crate::effective::{Grantor, Source};
+use crate::settings::Retention;
 use crate::{AccessRequestId, Lifetime, Principal, Timestamp};
 
 pub(super) fn reference() -> RequestRef {
@@ -34,6 +36,7 @@ pub(super) fn commands() -> Vec<AccessRequestCommand> {
         AccessRequestCommand::Deny { request, comment: "comment".to_owned() },
         AccessRequestCommand::Cancel { request },
         AccessRequestCommand::ClearUp { requests: vec![request.id] },
+        AccessRequestCommand::SetStrictMfa { group: group(), is_on: true },
     ]
 }
 
@@ -60,6 +63,11 @@ pub(super) fn row() -> RequestRow {
         canceled_at: Some(Timestamp(9)),
         grant: Some(grant),
     }))
+}
+
+pub(super) fn retention_change() -> RetentionChange {
+    let requested = Retention { acts: Lifetime(300), checks: 301 };
+    RetentionChange { in_force: Retention::default(), requested, announced_at: at(), is_confirmed: true }
 }
 
 pub(super) fn enum_lines(text: &mut String) {

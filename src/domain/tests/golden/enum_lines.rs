@@ -28,7 +28,11 @@ pub(super) fn lines() -> String {
     variants_of("NewKind", &factors::new_kinds(), &mut text);
     variants_of("SignInSetting", &mails::sign_in_settings(), &mut text);
     variants_of("MailCommand", &mails::mail_commands(), &mut text);
-    let mut kinds = [TextKind::ALL.as_slice(), &[TextKind::ConfirmSupport]].concat();
+    let mut kinds = [
+        TextKind::ALL.as_slice(),
+        &[TextKind::ConfirmSupport, TextKind::AccessActivated, TextKind::RetentionShortened],
+    ]
+    .concat();
     kinds.sort_by_key(|kind| *kind as usize);
     variants_of("TextKind", &kinds, &mut text);
     variants_of("OAuthGrant", &mails::oauth_grants(), &mut text);

@@ -11,12 +11,14 @@ use crate::credential::recovery::{RepairStep, Step};
 use crate::credential::redirects::{RedirectAuthors, RedirectTarget};
 use crate::credential::{Cause, LastingRevocation};
 use crate::ldap::app_password::AppPassword;
+use crate::openid::claimed::{ClaimedGrants, SignInClaims};
 use crate::openid::client::ClientId;
 use crate::openid::cutoff::{Cutoff, Expired};
 use crate::openid::federated::FederatedCredentialId;
 use crate::openid::logout::{Target, Terms};
 use crate::openid::redirect::RedirectUri;
 use crate::openid::secret::ClientSecretId;
+use crate::openid::session::ClientSession;
 use crate::openid::session::Factor;
 use crate::operator::Rights;
 use crate::{ApiKeyId, Permission, Principal, ServiceId};
@@ -104,9 +106,19 @@ pub(super) fn lines(text: &mut String) {
     let password = AppPassword { is_by_provider_mfa: Some(true), ..ldap::app_password() };
     one("AppPassword+is_by_provider_mfa", &password, text);
 
-    let terms =
-        Terms { factors: vec![Factor::Provider], via: Some(federation::via()), resources: vec![label()] };
-    one("Target+terms", &Target { terms: Some(terms), ..openid::stored_target() }, text);
+    let terms = Terms {
+        factors: vec![Factor::Provider],
+        via: Some(federation::via()),
+        resources: vec![label()],
+        claims: SignInClaims::default(),
+    };
+    one("Target+terms", &Target { terms: Some(terms.clone()), ..openid::stored_target() }, text);
+
+    let claimed =
+        ClaimedGrants { groups: [super::samples::group()].into(), roles: [super::samples::role()].into() };
+    let claims = SignInClaims { scopes: [label()].into(), grants: claimed.clone() };
+    one("Target+claims", &Target { terms: Some(Terms { claims, ..terms }), ..openid::stored_target() }, text);
+    one("ClientSession+claimed", &ClientSession { claimed, ..openid::stored_session() }, text);
 
     let expired =
         Expired { changed_at: at(), idle_until: at(), cookies_until: at(), origins: vec![(label(), at())] };

@@ -170,6 +170,8 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::AccessApproved(label()),
         Notice::AccessNotApproved(label()),
         super::access_reviews::notice(),
+        Notice::AccessActivated(label(), super::access_requests::reference().group),
+        Notice::RetentionShortened { due_at: at() },
     ]
 }
 

@@ -111,6 +111,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::SendsAddress(true),
         ClientOption::ContactUrl(Some(label())),
         ClientOption::WithholdsScopes(true),
+        ClientOption::RevokesOnLostClaims(true),
     ]
 }
 

@@ -5,6 +5,7 @@ use super::sessions::new_session;
 use crate::offboarding::logouts::Delivery;
 use crate::openid::assertion::UsedAssertion;
 use crate::openid::brand::{Brand, Logo};
+use crate::openid::claimed::ClaimedGrants;
 use crate::openid::client::{
     Client, ClientId, ClientKeys, ClientSetting, ClientType, GrantType, GroupsClaim, NewClient,
 };
@@ -318,6 +319,7 @@ pub(super) fn stored_session() -> ClientSession {
         void_until: at(),
         key: Some(label()),
         is_delegated: true,
+        claimed: ClaimedGrants::default(),
     }
 }
 

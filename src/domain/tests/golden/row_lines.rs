@@ -284,6 +284,11 @@ pub(super) fn lines(text: &mut String) {
         CLIENT_SENDS_ADDRESS(b"id") = ();
         CLIENT_CONTACT(b"id") = sample::label();
         WITHHOLDS_SCOPES(b"id") = true;
+        CLIENT_TRACKS_CLAIMS(b"id") = ();
+        CLAIM_MARK(b"rviewer") = crate::openid::claimed::ClaimMark { expires_at: sample::at() };
+        GROUP_STRICT_MFA(&[7; 16]) = ();
+        UNCONFIRMED_MFA(&[7; 16]) = ();
+        RETENTION_CHANGE(b"") = super::access_requests::retention_change();
         UNROUTED_PROVIDER(b"id") = true;
         UNCHECKED_CREATIONS(b"id") = true;
         ARRIVED_AT(&[]) = sample::at();

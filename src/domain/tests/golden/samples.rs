@@ -288,6 +288,7 @@ pub(super) fn trail_commands() -> Vec<TrailCommand> {
     vec![
         TrailCommand::Release { trail, upto: 300, hash, nodes: 301 },
         TrailCommand::Forget { trail, first: 300, anchor: hash, newest_at: at() },
+        TrailCommand::ConfirmRetention(crate::settings::Retention::default()),
     ]
 }
 

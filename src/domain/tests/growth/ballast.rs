@@ -21,6 +21,7 @@ use crate::mail::invitation::Invitation;
 use crate::mail::link::Purpose;
 use crate::openid::OpenIdCommand;
 use crate::openid::assurance::Assurance;
+use crate::openid::claimed::ClaimedGrants;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::consent::Consent;
 use crate::openid::session::{ClientSession, OFFLINE_ACCESS};
@@ -368,6 +369,7 @@ fn add_sign_in(context: &mut Context<'_>, user: UserId, via: Via, kind: Kind, n:
         void_until: Timestamp(0),
         key: None,
         is_delegated: false,
+        claimed: ClaimedGrants::default(),
     };
     tables::CLIENT_SESSION.put(context.rows, context.account, id(kind, n).as_bytes(), &own).unwrap();
     open_session(context, Principal::User(user), Method::Provider(via), id(kind, n));

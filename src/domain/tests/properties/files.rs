@@ -61,6 +61,8 @@ impl Kept {
         let retention = Some(Retention { acts: DAY, checks: 9 });
         let changes = SettingsChanges { retention, ..SettingsChanges::default() };
         world.must(chain.account, &Actor::System, Action::ChangeSettings(changes));
+        // As if its delay were over.
+        crate::rows::tables::RETENTION_CHANGE.delete(&mut world.rows, chain.account, &[]);
         let all = audit::list(&world.rows, chain.account, chain.trail, 0, usize::MAX).unwrap();
         Self { replica: world.rows.clone(), world, chain, files: Files::default(), all }
     }

@@ -12,6 +12,7 @@ use crate::authority::{self, Caller, Me, permission};
 use crate::credential::Basis;
 use crate::openid::OpenIdCommand;
 use crate::openid::access::AccessChanges;
+use crate::openid::claimed::ClaimedGrants;
 use crate::openid::client::{ClientId, ClientSetting};
 use crate::openid::options::ClientOption;
 use crate::openid::session::ClientSession;
@@ -140,6 +141,7 @@ fn a_new_maximum_age_ends_an_older_session_of_an_application() {
         void_until: Timestamp(0),
         key: None,
         is_delegated: false,
+        claimed: ClaimedGrants::default(),
     };
     let policy = AccessPolicy {
         name: PolicyName::parse("fresh").unwrap(),

@@ -12,8 +12,7 @@ use crate::native::config::entry::member;
 use crate::native::config::kind::Scope;
 
 pub(super) fn read(scope: Scope<'_>, group: GroupId) -> Result<Value, Rejection> {
-    let stored = settings::of(scope.rows, scope.account, group)?;
-    let mut field = json!(stored.as_ref().map(RequestsField::new));
+    let mut field = json!(RequestsField::read(scope.rows, scope.account, group)?);
     if let Some(eligible) = field.get_mut("eligible") {
         scope.name_groups(eligible)?;
     }
@@ -26,7 +25,7 @@ pub(super) fn write(
     group: GroupId,
     listed: Option<&RequestsField>,
     check_adoption: impl Fn(GroupRight, &[GroupId]) -> Result<(), Problem>,
-) -> Result<Option<Action>, Problem> {
+) -> Result<Vec<Action>, Problem> {
     let new = listed.map(|one| one.parse_with(|name, field| scope.group(name, field))).transpose()?;
     if let Some(new) = &new
         && let Eligible::Groups(eligible) = &new.eligible
@@ -36,10 +35,12 @@ pub(super) fn write(
     }
 
     // A cluster of an earlier feature level would reject even a command without an effect.
-    if settings::of(scope.rows, scope.account, group)? == new {
-        return Ok(None);
+    let mut actions = Vec::new();
+    if settings::of(scope.rows, scope.account, group)? != new {
+        actions.push(Action::AccessRequest(AccessRequestCommand::Configure { group, settings: new }));
     }
-    Ok(Some(Action::AccessRequest(AccessRequestCommand::Configure { group, settings: new })))
+    actions.extend(listed.and_then(|one| one.change_strict_mfa(scope.rows, scope.account, group)));
+    Ok(actions)
 }
 
 pub(super) fn describe_effect(change: &Change) -> Option<&'static str> {

@@ -30,7 +30,7 @@ impl Kind for Settings {
     }
 
     fn schema(&self) -> Schema {
-        Schema::of::<settings::SettingsPatch>().without(&["confirm"])
+        Schema::of::<settings::SettingsPatch>().without(&["confirm", "confirm_retention"])
     }
 
     fn optional_keys(&self) -> Vec<String> {
@@ -69,6 +69,15 @@ impl Kind for Settings {
             steps
                 .warnings
                 .push("users who require MFA cannot sign in through `/iam/v1` and `/api/v1`".to_owned());
+        }
+        if let Some(rule) = changed.get("retention")
+            && let Some(stored) = item.stored.and_then(|entry| entry.fields.get("retention"))
+            && ["acts_for_s", "checks"]
+                .iter()
+                .any(|key| member(rule, key).as_u64() < member(stored, key).as_u64())
+        {
+            let warning = "a shorter retention is announced to all administrators, and applies after 7 days if a holder of `*` has set or confirmed it";
+            steps.warnings.push(warning.to_owned());
         }
         Ok(steps)
     }

@@ -180,7 +180,7 @@ fn a_token_with_an_activated_role_ends_with_the_eligibility() {
     let soon = world.now.plus(settings::MIN_DURATION);
     let later = soon.plus(settings::MIN_DURATION);
     let client = chat();
-    let asserted = Asserted::Tokens { client: &client, resources: &[], has_roles: true, has_groups: false };
+    let asserted = Asserted::Tokens { client: &client, resources: &[], scopes: &["roles"] };
     world.run(just_in_time(ADMINS, STAFF));
     world.request(ANN, ADMINS).unwrap();
 

@@ -9,7 +9,7 @@ use crate::session::First;
 
 const BEN: UserId = UserId::new(Uuid::from_u128(4));
 
-fn configure_mail(world: &mut World) {
+pub(super) fn configure_mail(world: &mut World) {
     let text = Label::parse("https://id.example.com").unwrap();
     let server = MailServer {
         url: text.clone(),

@@ -159,6 +159,7 @@ fn of_options(options: &Options) -> Facts {
         profile,
         contact_url,
         withholds_scopes,
+        revokes_on_lost_claims,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -188,6 +189,7 @@ fn of_options(options: &Options) -> Facts {
         .with_optional("refresh_idle_seconds", refresh_idle.map(Lifetime::seconds))
         .with_flag("allow_http", *allows_http)
         .with_flag("withhold_scopes", *withholds_scopes)
+        .with_flag("revoke_on_lost_claims", *revokes_on_lost_claims)
         .with_optional("profile", profile.map(SecurityProfile::name))
         .with_value("contact_url", contact_url.as_ref().map(Value::public_url))
         .with_optional("recipe", recipe.as_ref())

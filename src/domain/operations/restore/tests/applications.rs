@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::SessionId;
+use crate::openid::claimed::ClaimedGrants;
 use crate::openid::client::{Client, ClientId, ClientKeys, ClientType};
 use crate::openid::key::{Algorithm, Key};
 use crate::openid::session::ClientSession;
@@ -108,6 +109,7 @@ fn a_restore_ends_the_sessions_of_browsers_and_applications() {
         void_until: Timestamp(0),
         key: None,
         is_delegated: false,
+        claimed: ClaimedGrants::default(),
     };
     tables::CLIENT_SESSION.put(&mut rows, id, named(3).uuid().as_bytes(), &of_application).unwrap();
     let sessions = [(1, TokenProfile::Native), (2, TokenProfile::Browser), (3, TokenProfile::OpenId)];

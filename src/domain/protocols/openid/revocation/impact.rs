@@ -9,16 +9,18 @@ use uuid::Uuid;
 
 use super::{Affected, has_rules};
 use crate::access_policy::index;
+use crate::access_request::activation;
 use crate::binding::{BindingKey, Grantee};
 use crate::federation::Provider;
 use crate::federation::oauth::ANY_TENANT;
+use crate::group::nested;
 use crate::guard::{Change, Diff};
 use crate::openid::access::Access;
 use crate::openid::api_access::ApiAccess;
 use crate::openid::keycloak::KeycloakFormat;
-use crate::openid::options;
 use crate::openid::resource::ResourceOwner;
 use crate::openid::settings::OpenIdSettings;
+use crate::openid::{claimed, options};
 use crate::rows::tables;
 use crate::rows::void::Range;
 use crate::{GroupId, Label, Principal, Read, Rejection, RoleName, UserId, group, membership};
@@ -38,13 +40,18 @@ impl Impact {
         if has_policies {
             impact.add_policies(diff)?;
         }
-        if has_policies || has_rules(diff.after, diff.account) || has_rules(&diff.before(), diff.account) {
+        let is_restricted =
+            has_policies || has_rules(diff.after, diff.account) || has_rules(&diff.before(), diff.account);
+        if is_restricted || claimed::has_marks(diff.after, diff.account) {
             impact.add_members(diff, is_sweeping)?;
             impact.add_group_rights(diff)?;
             impact.add_hidden_ranges(diff)?;
+        }
+        if is_restricted {
             impact.add_access_rules(diff)?;
             impact.add_audiences(diff)?;
         }
+        impact.add_activations(diff)?;
         impact.add_clients(diff)?;
         impact.add_consents(diff)?;
         impact.add_providers(diff)?;
@@ -85,6 +92,14 @@ impl Impact {
         Ok(())
     }
 
+    fn add_activations(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for (user, is_required) in activation::list_mfa_changes(diff)? {
+            let side = if is_required { &mut self.losses } else { &mut self.gains };
+            side.principals.push(Principal::User(user));
+        }
+        Ok(())
+    }
+
     /// What all members of a group get: its outer groups, and its roles.
     fn add_group_rights(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
         let mut nestings = Vec::new();
@@ -101,7 +116,7 @@ impl Impact {
             let key = BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
             if matches!(key.grantee, Grantee::Group(_)) && key.on.is_all() {
                 let named = known.map_or_else(|| named_roles(diff), Ok)?;
-                self.side_of(&change).is_wide |= named.contains(&key.role);
+                self.side_of(&change).is_wide |= is_used(diff, &named, &key.role);
                 known = Some(named);
             }
         }
@@ -112,7 +127,9 @@ impl Impact {
         for range in diff.hidden_ranges()? {
             self.losses.is_wide |= match range {
                 Range::GroupMembers(id) | Range::Bindings(Grantee::Group(id)) => gives_rights(diff, id)?,
-                Range::RoleMembers(role) | Range::RoleBindings(role) => named_roles(diff)?.contains(&role),
+                Range::RoleMembers(role) | Range::RoleBindings(role) => {
+                    is_used(diff, &named_roles(diff)?, &role)
+                }
                 // No rule counts the roles of a principal on resources.
                 Range::Bindings(Grantee::Principal(_)) | Range::TargetBindings(_) => false,
             };
@@ -227,18 +244,28 @@ fn named_roles(diff: &Diff<'_>) -> Result<BTreeSet<RoleName>, Rejection> {
     Ok(named)
 }
 
+fn is_used(diff: &Diff<'_>, named: &BTreeSet<RoleName>, role: &RoleName) -> bool {
+    named.contains(role) || claimed::is_role_marked(diff.after, diff.account, role)
+}
+
 fn gives_rights(diff: &Diff<'_>, id: GroupId) -> Result<bool, Rejection> {
     Ok(select_giving_rights(diff, [id].into())?.contains(&id))
 }
 
-/// Those of the groups that give rights before the command or after it.
+/// Those of the groups that give rights or claims before the command or after it.
 fn select_giving_rights(
     diff: &Diff<'_>,
     mut groups: BTreeSet<GroupId>,
 ) -> Result<BTreeSet<GroupId>, Rejection> {
     let mut giving = group::select_giving_rights(diff.after, diff.account, groups.iter().copied())?;
     groups.retain(|id| !giving.contains(id));
-    giving.extend(group::select_giving_rights(&diff.before(), diff.account, groups)?);
+    giving.extend(group::select_giving_rights(&diff.before(), diff.account, groups.iter().copied())?);
+
+    if claimed::has_marks(diff.after, diff.account) {
+        let is_marked = |id| Ok(claimed::is_group_marked(diff.after, diff.account, id));
+        giving.extend(nested::select_within(diff.after, diff.account, &groups, is_marked)?);
+        giving.extend(nested::select_within(&diff.before(), diff.account, &groups, is_marked)?);
+    }
     Ok(giving)
 }
 

@@ -3,7 +3,7 @@
 use super::*;
 use crate::audit::{self, Observation, Trail};
 use crate::lockout::{RefusedSignIn, Why};
-use crate::settings::{Retention, SettingsChanges};
+use crate::settings::{Retention, Settings};
 use crate::sign_in::failures::{self, ACCESS_DENIED, MAX_PER_EVENT};
 
 impl World {
@@ -38,9 +38,9 @@ impl World {
 #[test]
 fn a_denial_outlasts_the_trail_of_checks_and_any_number_of_guesses() {
     let mut world = World::new(Vec::new());
-    let retention = Some(Retention { checks: 5, ..Retention::default() });
-    let changes = SettingsChanges { retention, ..SettingsChanges::default() };
-    world.execute(Actor::System, Action::ChangeSettings(changes)).unwrap();
+    let settings =
+        Settings { retention: Retention { checks: 5, ..Retention::default() }, ..Settings::default() };
+    tables::SETTINGS.put(&mut world.rows, account(), &[], &settings).unwrap();
     world.observe(ACCESS_DENIED, "client/orders");
 
     for number in 0..30 {

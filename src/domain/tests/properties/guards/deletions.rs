@@ -51,7 +51,8 @@ const KEPT: &[(&[Deleted], &str, &str)] = &[
         "The row is that of a client, which outlives the service account that it acts as.",
         "MACHINE_AUTHORS",
     ),
-    (&[Client], "The row expires by itself.", "CLIENT_CUTOFF SIGN_IN_TERMS OPENID_EXPIRY"),
+    (&[Client, Group], "The row expires by itself.", "CLIENT_CUTOFF SIGN_IN_TERMS OPENID_EXPIRY CLAIM_MARK"),
+    (&[User], "A restore may bring the user back, with the same factors.", "UNCONFIRMED_MFA"),
     (
         &[Client],
         "It goes with its user. A later client with this ID is newer than the consent, which is then ignored.",

@@ -30,6 +30,7 @@ pub(super) enum Errand {
         is_open: bool,
         channel: Channel,
     },
+    SetStrictMfa(bool),
     Request(Offer, Person),
     /// These are about the newest request. Without staff, the employee tries it.
     Approve(Option<Staff>),
@@ -124,6 +125,10 @@ impl Company {
             Errand::SetNesting(false) => GroupCommand::RemoveGroup { group: RESPONDERS, member: SQUAD },
             Errand::Configure { offer, by, is_open, channel } => {
                 return self.configure_offer(offer, by, is_open, channel);
+            }
+            Errand::SetStrictMfa(is_on) => {
+                let command = AccessRequestCommand::SetStrictMfa { group: Offer::OnCall.id(), is_on };
+                return drop(self.run_as(Staff::Administrator, Action::AccessRequest(command)));
             }
             Errand::Request(offer, person) => return self.request(offer, person),
             Errand::Approve(by) => return self.approve_request(by),

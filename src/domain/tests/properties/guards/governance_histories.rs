@@ -77,7 +77,7 @@ fn history() -> BoxedStrategy<Vec<Move>> {
 fn errand() -> BoxedStrategy<Errand> {
     let by = select(vec![ADMINISTRATOR, ADMINISTRATOR, LEAD, Some(Staff::Desk), None]);
     let channel = select(vec![Channel::Api, Channel::Transaction, Channel::Plan]);
-    let parts = (0..14_u8, select(Offer::ALL.to_vec()), by, prop::bool::weighted(0.7), channel);
+    let parts = (0..15_u8, select(Offer::ALL.to_vec()), by, prop::bool::weighted(0.7), channel);
     let errand = parts.prop_map(|(kind, offer, by, flag, channel)| match kind {
         0 => Errand::SetMember(flag),
         1 => Errand::SetNesting(flag),
@@ -89,6 +89,7 @@ fn errand() -> BoxedStrategy<Errand> {
         8 => Errand::Review(by, if flag { Remove } else { Keep }),
         9 => Errand::CloseReview,
         10 => Errand::AwaitLeader,
+        11 => Errand::SetStrictMfa(flag),
         _ => Errand::Request(offer, if flag { Person::Owner } else { Person::Desk }),
     });
     errand.boxed()
@@ -124,7 +125,7 @@ fn approve_and_review() -> Vec<Scene> {
     vec![
         (vec![HIRE, Govern(request), Govern(Errand::Deny(LEAD)), Govern(approve)], None),
         (govern(&[request, approve]), Some(Project)),
-        (govern(&[Errand::Cancel]), None),
+        (govern(&[Errand::Cancel, Errand::SetStrictMfa(true)]), None),
         (govern(&[request, approve, start, Errand::Review(None, Remove)]), Some(Project)),
         (govern(&[Errand::Review(LEAD, Remove), Errand::CloseReview]), None),
         (govern(&[request, approve, start, Errand::CloseReview, start, Errand::AwaitLeader]), Some(Project)),

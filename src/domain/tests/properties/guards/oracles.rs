@@ -335,7 +335,7 @@ fn judge(rows: &dyn Read, held: &Held, now: Timestamp) -> Verdict {
             {
                 None => true,
                 Some(Lapse::Denied(_) | Lapse::NeedsMfa | Lapse::NeedsProvider) => return Verdict::Paused,
-                Some(Lapse::Ended | Lapse::TenantRemoved | Lapse::ClientChanged) => false,
+                Some(Lapse::Ended | Lapse::TenantRemoved | Lapse::ClientChanged | Lapse::ClaimLost) => false,
             }
         }
     };
