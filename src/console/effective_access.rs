@@ -6,6 +6,7 @@ mod applications;
 mod counts;
 mod filters;
 mod header;
+mod machines;
 mod paths;
 mod users;
 
@@ -27,6 +28,7 @@ pub(super) use applications::AssignedApplications;
 pub(super) use counts::{Count, MemberCounts};
 use filters::AudienceFilters;
 pub(super) use header::MembersHeader;
+use machines::MachineList;
 pub(super) use paths::{Paths, name_of, page_of};
 pub(super) use users::UserList;
 
@@ -46,6 +48,7 @@ pub(super) fn routes() -> Vec<Route> {
 struct AdministratorsPage {
     frame: Frame,
     users: UserList,
+    machines: MachineList,
     new_review: Option<String>,
 }
 
@@ -67,8 +70,14 @@ pub(super) fn link_to_administrators(page: &Page<'_>) -> Result<Option<String>, 
 
 async fn show_administrators(page: &Page<'_>) -> Answer {
     let users = UserList::new(page, &Audience::Administrators).await?;
+    let machines = MachineList::new(page).await?;
     let frame = Frame::new(page, Section::Users, "Administrators")?;
-    page.show(&AdministratorsPage { frame, users, new_review: link_to_start(page, "administrators", "true") })
+    page.show(&AdministratorsPage {
+        frame,
+        users,
+        machines,
+        new_review: link_to_start(page, "administrators", "true"),
+    })
 }
 
 async fn export_administrators(page: &Page<'_>) -> Answer {
@@ -92,8 +101,16 @@ async fn export_role(page: &Page<'_>, role: &str) -> Answer {
 
 fn export_users(page: &Page<'_>, audience: Audience) -> Answer {
     let AudienceFilters { filter, columns, .. } = AudienceFilters::parse(page, &audience)?;
-    let report = Report::Users { audience, filter: Box::new(filter), columns };
-    download(page.api, page.call, open_reader(page)?, report)
+    let reader = open_reader(page)?;
+
+    let has_machines =
+        audience == Audience::Administrators && filter.is_empty() && reader.authorize_machines().is_ok();
+    let report = if has_machines {
+        Report::Administrators(columns)
+    } else {
+        Report::Users { audience, filter: Box::new(filter), columns }
+    };
+    download(page.api, page.call, reader, report)
 }
 
 async fn export_user(page: &Page<'_>, user: &str) -> Answer {

@@ -4,6 +4,7 @@
 
 mod attention;
 mod lifecycle;
+mod removals;
 mod steps;
 
 use askama::Template;

@@ -155,6 +155,90 @@ async fn a_removal_from_the_group_of_a_directory_waits_until_the_member_is_gone(
 }
 
 #[tokio::test]
+async fn the_evidence_says_who_has_kept_the_application_through_an_inner_group() {
+    let company = Company::new().await;
+    company.send("POST", "/groups", json!({"name": "interns"})).await.is(201);
+    company.ask("PUT", "/groups/ops/members/groups/interns").await.is(200);
+    company.start().await;
+
+    company.ask("PUT", "/groups/interns/members/users/amara").await.is(200);
+    company.remove_as_lead("amara", false).await.is(200);
+    company.ask("POST", "/access-reviews/1/close").await.is(200);
+    company.await_review("/state", json!("closed")).await;
+
+    let listed = company.ask("GET", ITEMS).await.is(200);
+    let own = listed.items().iter().filter(|item| item["holder"]["login"] == "amara");
+    let rows: Vec<_> = own
+        .map(|item| {
+            json!([item["grant"]["name"], item["state"], item["added_at_close"], item["at_close"]["access"]])
+        })
+        .collect();
+    assert_eq!(
+        rows,
+        [
+            json!(["ops", "removed", null, ["client/aws"]]),
+            json!(["interns", "not_reviewed", true, ["client/aws"]])
+        ]
+    );
+
+    let file = company.ask("GET", &format!("{ITEMS}?format=csv&logins=true")).await.is(200);
+    let text = String::from_utf8_lossy(&file.body);
+    assert!(
+        text.contains(r#""comment","holder_login","granted_by_login","decided_by_login","independence""#)
+    );
+    assert!(text.contains(r#""lead","","","client/aws","","""#), "{text}");
+    assert!(company.get_as(&company.lead, ITEMS).await.is(200).items()[0]["at_close"].is_null());
+
+    let log = company.ask("GET", "/audit?action=access-review.create").await.is(200);
+    assert!(
+        log.items()[0]["detail"]
+            .as_str()
+            .unwrap()
+            .contains("applications: +client/aws, due_at: none -> 2099-")
+    );
+}
+
+#[tokio::test]
+async fn a_role_from_configuration_files_is_pending_and_each_plan_names_the_review() {
+    let company = Company::new().await;
+    let files = |roles: &[&str]| {
+        let ops = json!({"permissions": ["iam:users:write"]});
+        json!({"config": {"version": 1, "roles": {"ops": ops}, "service_accounts": {"robot": {"roles": roles}}}})
+    };
+    company.send("POST", "/config/apply", files(&["ops"])).await.is(200);
+    let new = json!({"name": "Q1", "administrators": true, "due_at": "2099-03-31"});
+    company.send("POST", "/access-reviews", new).await.is(201);
+    company.await_review("/state", json!("open")).await;
+
+    let decisions = json!({"items": [{"id": company.item_of("robot").await["id"], "decision": "remove"}]});
+    let decided = company.send("POST", "/access-reviews/1/decisions", decisions).await.is(200);
+    assert_eq!(decided.items()[0]["state"], "removal_pending");
+
+    let warning =
+        "service_accounts.robot: lists the role `ops`, which access review 1 (`Q1`) has rejected: remove it";
+    let is_named = |plan: Reply| plan.json["warnings"].as_array().unwrap().contains(&json!(warning));
+    assert!(is_named(company.send("POST", "/config/plan", files(&["ops"])).await.is(200)));
+
+    assert!(!is_named(company.send("POST", "/config/apply", files(&[])).await.is(200)));
+    company.await_review("/progress/removed", json!(1)).await;
+    assert!(is_named(company.send("POST", "/config/plan", files(&["ops"])).await.is(200)));
+}
+
+#[tokio::test]
+async fn the_only_administrator_decides_about_her_service_account_and_the_evidence_says_so() {
+    let company = Company::new().await;
+    company.account.role(&company.world, "all", &["*"]).await;
+    company.account.service(&company.world, "robot", &["all"]).await;
+    let new = json!({"name": "Q1", "administrators": true, "due_at": "2099-03-31"});
+    company.send("POST", "/access-reviews", new).await.is(201);
+    company.await_review("/state", json!("open")).await;
+
+    let decisions = json!({"items": [{"id": company.item_of("robot").await["id"], "decision": "keep"}]});
+    company.send("POST", "/access-reviews/1/decisions", decisions).await.is(200);
+    assert_eq!(company.item_of("robot").await["independence"], "self");
+}
+
+#[tokio::test]
 async fn bad_settings_name_their_field() {
     let company = Company::new().await;
     company.send("POST", "/clients", json!({"id": "wiki", "name": "Wiki"})).await.is(201);

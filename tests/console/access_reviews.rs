@@ -183,8 +183,28 @@ async fn a_synced_group_has_pages_and_explains_its_pending_removals() {
     assert_eq!((count_selected(&first), count_selected(&second)), (100, 4));
     press(&second, "keep").submit(&mut ada).await.says("4 of 104 done").says("name=\"item\"");
 
-    let preview = press(&first, "remove").submit(&mut ada).await.says("Another system manages the group");
+    let preview = press(&first, "remove").submit(&mut ada).await.says("Another system manages this access");
     press(&preview, "remove").submit(&mut ada).await.says("104 of 104 done").says("Removal pending (");
+}
+
+#[tokio::test]
+async fn a_pending_removal_needs_attention_after_the_close_until_it_is_done() {
+    let company = Company::new().await;
+    let directory = company.send("POST", "/directories", json!({"name": "hr"})).await.is(201).text("id");
+    company.send("PUT", "/groups/ops/managed-by", json!({"directory": directory})).await;
+    company.start(&[]).await;
+    let decisions = json!({"items": [{"id": company.item_of("amara").await, "decision": "remove"}]});
+    company.send("POST", "/access-reviews/1/decisions", decisions).await.is(200);
+    company.account.ask(&company.world, 0, "POST", "/access-reviews/1/close").await.is(200);
+    company.await_state("closed").await;
+
+    let mut ada = company.sign_in(&company.account.email).await;
+    ada.get(REVIEW).await.says("Access at the close");
+    ada.get("/administrators").await.says("Can create and take over users");
+    ada.get("").await.says("still has the group").says("Remove the member in the directory");
+
+    company.account.ask(&company.world, 0, "DELETE", "/users/amara").await.is(204);
+    assert!(!ada.get("").await.text.contains("still has the group"));
 }
 
 #[tokio::test]

@@ -28,6 +28,7 @@ const EVENTS: &[Event] = &[
         .done("{actor} closed access review {number}, and recorded the SHA-256 of its evidence"),
     Event::new("access-review.create", "Access review started", "check")
         .target("access-review/3")
+        .changes()
         .done("{actor} started access review {number}"),
     Event::new("access-review.decide", "Items of an access review decided", "check")
         .target("access-review/3")

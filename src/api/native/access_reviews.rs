@@ -59,16 +59,17 @@ pub(super) fn operations() -> Vec<Operation> {
             .write("decideAccessReviewItems", "Keeps or removes the grants of some items")
             .about(
                 "Whoever may remove a grant decides about it, except its holder. All decisions apply together or not at all. \
-                 A second decision, or one after the review has ended, is `already_decided`. A member of a group that a \
-                 directory manages or an identity provider maps is `removal_pending` until that source removes the member.",
+                 A second decision, or one after the review has ended, is `already_decided`. A grant that a directory, an \
+                 identity provider or a configuration would bring back is `removal_pending` until that source removes it.",
             )
             .example(decisions)
             .refuses(&[403, 409]),
         route!(POST "/v1/accounts/{account}/access-reviews/{review}/close" => close, review)
             .write("closeAccessReview", "Ends an access review early")
             .about(
-                "It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`. A large \
-                 review is still `closing` in the response.",
+                "It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`, and so do \
+                 grants that are newer than the review. A large review, or one that waits for a provisioned application, is still \
+                 `closing` in the response.",
             )
             .refuses(&[409]),
         route!(POST "/v1/accounts/{account}/access-reviews/{review}/repeat" => repeat, review)

@@ -1,5 +1,6 @@
 //! Who has an application, a group or a role, and what one user has: as JSON pages, or as one CSV file.
 
+mod administrators;
 mod views;
 
 use serde::Deserialize;
@@ -14,8 +15,8 @@ use crate::app::permit::{ReadClients, ReadGroups, ReadRoles, ReadUsers};
 use crate::app::user_list::{AttributeColumns, AttributeFilter, Wanted};
 use crate::body::BodyLimit;
 use crate::call::bad_id;
-use crate::domain::RoleName;
 use crate::domain::effective::{Audience, Entitlement};
+use crate::domain::{Rejection, RoleName};
 use crate::fields::PageSizeText;
 use crate::handler::{JsonOrCsv, Listed, Query, Shown};
 use crate::http::problem::Problem;
@@ -42,7 +43,8 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("listAdministrators", "Lists the users with administrative rights")
             .about(
                 "These are the root user, the cluster's operators, and all users with a role that has an administrative \
-                 permission or manages roles or groups. It also requires `iam:users:read`.",
+                 permission or manages roles or groups. It also requires `iam:users:read`. `machines=true` adds \
+                 the service accounts with such a role, and the SCIM clients.",
             ),
         route!(GET "/v1/accounts/{account}/users/{user}/access" => show_user_access, user)
             .read("getUserAccess", "Shows a user's applications, groups and roles, and why the user has them")
@@ -84,6 +86,9 @@ struct UsersQuery {
     limit: Option<String>,
     /// `next` from the previous page.
     cursor: Option<String>,
+    /// For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+    /// `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+    machines: Option<bool>,
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -172,6 +177,7 @@ async fn list_users(
         format,
         limit,
         cursor,
+        machines,
     } = query.parse()?;
     let filter = Wanted {
         lacks_mfa: without_mfa == Some(true),
@@ -182,14 +188,30 @@ async fn list_users(
         ..parse_filter(search.as_deref(), None, status)?
     };
 
+    let has_machines = machines == Some(true);
+    if has_machines && (audience != Audience::Administrators || !filter.is_empty()) {
+        return Err(
+            Rejection::invalid("machines", "applies only to the administrators, without a filter").into()
+        );
+    }
+
     if format == Some(Format::Csv) {
         csv_file::reject_paging(limit.as_deref(), cursor.as_deref())?;
         let columns = AttributeColumns::parse(attribute_columns.as_deref())?;
-        let report = Report::Users { audience, filter: Box::new(filter), columns };
+        let report = if has_machines {
+            Report::Administrators(columns)
+        } else {
+            Report::Users { audience, filter: Box::new(filter), columns }
+        };
         return download(api, call, reader, report).map(JsonOrCsv::Csv);
     }
 
     let query = PageQuery { limit, cursor };
+    if has_machines {
+        let page = administrators::read_page(&reader, query.after()?, query.limit()?).await?;
+        return Ok(JsonOrCsv::Json(Listed::new(signed.rows.revision(), &page)));
+    }
+
     let page = reader.list_users(&audience, &filter, query.after()?, query.limit()?).await?;
     let items: Vec<_> = page.users.into_iter().map(ListedUserView::from).collect();
     let page = Page { items, next: page.next.map(reply::cursor) };

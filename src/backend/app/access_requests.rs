@@ -42,6 +42,8 @@ pub struct NamedRequest {
     /// The current one, unless the group is deleted.
     pub group_name: String,
     pub decided_by: Option<NamedPrincipal>,
+    /// `self` if that and the user may be one person.
+    pub independence: Option<&'static str>,
     /// As a date: when a pending request expires, or until when the membership was granted.
     pub expires_at: Option<Timestamp>,
     /// The user has the membership from this request now.
@@ -165,6 +167,8 @@ impl RequestReader {
             user: self.name_principal(request.reference.member())?,
             group_name: current_name.as_ref().unwrap_or(&request.group_name).to_string(),
             decided_by: request.decided_by.map(|by| self.name_principal(by)).transpose()?,
+            independence: access_request::is_self_decided(&self.rows, account, request.reference.id)
+                .then_some("self"),
             expires_at: end.map(|end| self.app.date_of(&self.rows, end)),
             is_active: request.is_active(&self.rows, account)?,
             is_removed,

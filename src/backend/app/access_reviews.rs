@@ -20,7 +20,7 @@ use crate::domain::effective::preview::{Privilege, Tally};
 use crate::domain::{AccountId, Action, Noun, Rejection};
 use crate::replica::Consistency;
 pub use evidence::{EvidenceOptions, name_source};
-pub use reader::{ItemFilter, ReviewReader, ShownItem, ShownReview};
+pub use reader::{AccessAtClose, ItemFilter, ReviewReader, ShownItem, ShownReview};
 
 /// What some decisions would do.
 #[derive(Clone, Debug)]

@@ -7,6 +7,7 @@
 //! | the users of an application | `iam:clients:read` |
 //! | the users of a group or role, or its name in a path | `iam:groups:read` or `iam:roles:read`, or to manage it by name |
 //! | the administrators | `iam:roles:read` |
+//! | the service accounts and SCIM clients among them | also `iam:service-accounts:read` and `iam:settings:read` |
 //! | the name of a service account, directory or provider that granted a step | the permission to read it |
 //! | the names of a user's applications | nothing else |
 //!
@@ -15,6 +16,7 @@
 //! that the user sees at each sign-in.
 
 mod export;
+mod machines;
 mod names;
 mod path;
 mod profile;
@@ -38,6 +40,7 @@ use crate::domain::openid::client::{self, ClientId};
 use crate::domain::user::{self, User};
 use crate::domain::{AccountId, Noun, Rejection, Timestamp, UserId, group, role};
 pub use export::Report;
+pub use machines::{ListedMachine, MachineKind};
 pub use path::{GrantedBy, GrantorKind, Item, Kind, Path, Step, Via};
 pub use profile::{Mfa, Profile, Status};
 pub use user_access::{ApplicationDetails, Holding, UserAccess};

@@ -56,6 +56,15 @@ pub(crate) struct UsersArgs {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct AdministratorsArgs {
+    #[command(flatten)]
+    users: UsersArgs,
+    /// Also list service accounts and SCIM clients.
+    #[arg(long, conflicts_with_all = ["search", "attribute", "without_mfa", "status", "with_role"])]
+    machines: bool,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct UserAccessArgs {
     /// Username, email address or ID.
     user: String,
@@ -111,6 +120,14 @@ impl Filter {
 /// Prints the users of the list at `path`, ordered by name.
 pub(super) async fn list_users(api: &mut Connection, path: &[&str], args: UsersArgs) -> Result<(), Failure> {
     print_users(api, get(path), args, USER_COLUMNS).await
+}
+
+pub(super) async fn list_administrators(
+    api: &mut Connection,
+    args: AdministratorsArgs,
+) -> Result<(), Failure> {
+    let request = get(&["administrators"]).query("machines", args.machines.then_some(true));
+    print_users(api, request, args.users, USER_COLUMNS).await
 }
 
 pub(super) async fn list_application_users(
@@ -194,6 +211,14 @@ fn rows_of_user(listed: &Value) -> Vec<Value> {
     let user = listed.get("user").unwrap_or(&Value::Null);
     let more = if text(listed, "truncated") == "true" { " (and more: see --csv)" } else { "" };
     let row = |path: &Value| {
+        if let Some(kind) = listed.get("principal_type").and_then(Value::as_str) {
+            return json!({
+                "user": format!("{} ({kind})", text(user, "name")),
+                "status": text(user, "status"),
+                "path": describe_path(path) + more,
+                "granted_by": describe_grants(path),
+            });
+        }
         json!({
             "user": users::name(user),
             "status": text(user, "status"),

@@ -245,6 +245,7 @@ async fn show(api: &mut Connection, id: &str) -> Result<(), Failure> {
         ("duration", format_seconds(&request, "duration_s")),
         ("reason", text(&request, "reason")),
         ("decided_by", name_party(member(&request, "decided_by"))),
+        ("independence", text(&request, "independence")),
         ("comment", text(&request, "comment")),
     ];
     pairs.extend(

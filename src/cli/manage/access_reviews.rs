@@ -154,8 +154,12 @@ const ITEM_COLUMNS: Columns = &[
     ("LAST SIGN-IN", |item| date(item, "last_sign_in_at").unwrap_or_default().to_owned()),
     ("PATH", |item| list(item, "paths").iter().map(describe_path).collect::<Vec<_>>().join("; ")),
     ("GRANTED BY", |item| name_party(member(item, "granted_by"))),
-    ("DECIDED BY", |item| name_party(member(item, "decided_by"))),
+    ("DECIDED BY", |item| {
+        let note = if text(item, "independence") == "self" { " (self)" } else { "" };
+        name_party(member(item, "decided_by")) + note
+    }),
     ("ID", |item| text(item, "id")),
+    ("AT CLOSE", describe_access_at_close),
 ];
 
 pub(super) async fn run(api: &mut Connection, command: ReviewCommand) -> Result<(), Failure> {
@@ -227,7 +231,7 @@ async fn close(api: &mut Connection, id: &str, confirmation: Confirmation) -> Re
     let review = send_and_wait(api, post(id, "close")).await?;
     let name = name_review(&review);
     if text(&review, "state") == "canceled" {
-        return api.report(&review, &format!("Canceled {name}, which was still listing its items"));
+        return api.report(&review, &format!("Canceled {name}, because not all its items were listed"));
     }
 
     let [kept, removed, pending, rest] =
@@ -275,6 +279,15 @@ fn name_review(review: &Value) -> String {
 
 fn name_grant(item: &Value) -> String {
     ["type", "name"].map(|field| text(member(item, "grant"), field)).join(" ")
+}
+
+fn describe_access_at_close(item: &Value) -> String {
+    let mut parts = Vec::new();
+    for (field, note) in [("access", ""), ("eligible", " (eligible)"), ("accounts", " (account active)")] {
+        let subjects = list(member(item, "at_close"), field).iter().filter_map(Value::as_str);
+        parts.extend(subjects.map(|subject| format!("{subject}{note}")));
+    }
+    parts.join("; ")
 }
 
 fn describe_path(path: &Value) -> String {

@@ -6,7 +6,7 @@ use conclave_client::native::Request;
 use hyper::Method;
 use serde_json::{Value, json};
 
-use super::access::{self, Filter, UserAccessArgs, UsersArgs};
+use super::access::{self, AdministratorsArgs, Filter, UserAccessArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::end_dates::{ExpiresArg, local_time, with_expiry, with_local_times};
 use super::fields::{Body, SetArgs};
@@ -30,7 +30,7 @@ pub(crate) enum UserCommand {
     Access(UserAccessArgs),
     /// List the users with administrative rights, with their MFA and where the rights come from.
     #[command(alias = "admins", after_help = access::HELP)]
-    Administrators(UsersArgs),
+    Administrators(AdministratorsArgs),
     /// Create a user. By default, a password is generated and printed.
     #[command(after_help = CREATE_EXAMPLES)]
     Create(CreateArgs),
@@ -231,7 +231,7 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
         UserCommand::List(args) => list(api, args).await,
         UserCommand::Show(UserArg { user }) => show(api, &user).await,
         UserCommand::Access(args) => access::show_user_access(api, args).await,
-        UserCommand::Administrators(args) => access::list_users(api, &["administrators"], args).await,
+        UserCommand::Administrators(args) => access::list_administrators(api, args).await,
         UserCommand::Create(args) => create(api, args).await,
         UserCommand::Update { user: UserArg { user }, name, profile } => {
             api.peek("user", &user).await?;

@@ -108,6 +108,8 @@ pub struct AccessRequest {
     pub expires_at: Option<SystemTime>,
     /// Who approved, denied or activated it.
     pub decided_by: Option<AccessParty>,
+    /// `self`, only if that and the requester may be one person.
+    pub independence: Option<String>,
     /// When that was.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub decided_at: Option<SystemTime>,

@@ -109,7 +109,7 @@ pub struct ReviewProgress {
     pub kept: u32,
     /// Those whose grant is gone.
     pub removed: u32,
-    /// Those that a directory or an identity provider must still remove.
+    /// Those that another system must still remove.
     pub removal_pending: u32,
     /// Those that were open when the review ended.
     pub not_reviewed: u32,
@@ -160,13 +160,35 @@ pub struct ReviewItem {
     /// When the review removed the grant, or found it gone.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub removed_at: Option<SystemTime>,
+    /// `self`, only if the reviewer and the holder may be one person.
+    pub independence: Option<String>,
+    /// Whether the review found the grant only when it closed.
+    #[serde(default)]
+    pub added_at_close: bool,
+    /// For an auditor: what the holder had when the review closed, by any grant.
+    pub at_close: Option<AccessAtClose>,
+}
+
+/// Subjects of a review, each as `client/ID`, `group/ID` or `administrators`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct AccessAtClose {
+    /// When the access was computed.
+    #[serde(deserialize_with = "wire::time")]
+    pub checked_at: SystemTime,
+    /// Those that the holder had.
+    pub access: Vec<String>,
+    /// Those that the holder could activate.
+    pub eligible: Vec<String>,
+    /// The applications that no longer admitted the holder, and had not confirmed the deactivation of the account.
+    pub accounts: Vec<String>,
 }
 
 /// What an item grants.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct ReviewGrant {
-    /// `group`, `role`, `application` or `operator`.
+    /// `group`, `role`, `application`, `operator` or `everyone`.
     #[serde(rename = "type")]
     pub kind: String,
     /// The group's ID, the role's name, the client ID, or `cluster`.

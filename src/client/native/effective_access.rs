@@ -42,6 +42,8 @@ pub struct AudienceFilter {
     pub role: Option<String>,
     /// For an application: only users without a known sign-in to it in so many days.
     pub unused_days: Option<u32>,
+    /// For administrators, without a filter: adds service accounts and SCIM clients.
+    pub machines: bool,
 }
 
 /// A user of an audience.
@@ -61,6 +63,8 @@ pub struct UserWithAccess {
     /// In the list of an application: the last known sign-in to it. Only the day (UTC) is exact.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub last_used_at: Option<SystemTime>,
+    /// If `user` describes no user: `service_account` or `scim_client`.
+    pub principal_type: Option<String>,
 }
 
 /// Everything that a user has, as far as the caller may read it.
@@ -142,7 +146,7 @@ pub struct AccessPath {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub struct AccessStep {
-    /// `group`, `role`, `application`, `root` or `operator`.
+    /// `group`, `role`, `application`, `root`, `operator` or `scim_client`.
     #[serde(rename = "type")]
     pub kind: String,
     /// The group's ID, the role's name or the client ID, if the caller may read it.
@@ -233,6 +237,7 @@ impl EffectiveAccess {
             .query("status", filter.status.as_ref())
             .query("role", filter.role.as_ref())
             .query("unused_days", filter.unused_days)
+            .query("machines", filter.machines.then_some("true"))
             .query("without_mfa", filter.without_mfa.then_some("true"))
     }
 

@@ -83,7 +83,7 @@ pub use access_requests::{
     GroupRequests, GroupWithRequests, RequestableGroup,
 };
 pub use access_reviews::{
-    AccessReview, AccessReviews, NewAccessReview, ReviewDecision, ReviewGrant, ReviewItem,
+    AccessAtClose, AccessReview, AccessReviews, NewAccessReview, ReviewDecision, ReviewGrant, ReviewItem,
     ReviewItemDecision, ReviewItemFilter, ReviewItemOutcome, ReviewLoss, ReviewOutcome, ReviewPath,
     ReviewProgress,
 };

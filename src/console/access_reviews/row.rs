@@ -5,9 +5,11 @@ use crate::api::openid::texts::Texts;
 use crate::app::access_reviews::{ShownItem, name_source};
 use crate::app::named_principal::NamedPrincipal;
 use crate::calendar::Date;
-use crate::domain::access_review::{ItemState, ReviewItem, ReviewPath};
+use crate::domain::access_review::{ItemState, ReviewItem, ReviewPath, ReviewSubject};
 use crate::domain::effective::{Mfa, Source};
-use crate::domain::{Lifetime, Principal, Timestamp};
+use crate::domain::openid::client;
+use crate::domain::{Lifetime, Principal, Timestamp, group};
+use crate::page::Page;
 
 pub(super) struct ItemRow {
     pub(super) id: String,
@@ -15,7 +17,7 @@ pub(super) struct ItemRow {
     pub(super) name: String,
     /// The login, if it is not the name.
     pub(super) about: String,
-    pub(super) warning: Option<&'static str>,
+    pub(super) warnings: Vec<&'static str>,
     pub(super) paths: Vec<PathLine>,
     pub(super) folded_paths: Vec<PathLine>,
     pub(super) facts: Vec<ItemFact>,
@@ -62,7 +64,7 @@ impl ItemRow {
             holder: item.holder.id(),
             name: shown.holder.display_name(),
             about: describe_holder(t, &shown.holder),
-            warning: (!item.is_active).then_some(t.account_disabled),
+            warnings: list_warnings(visit, shown),
             paths,
             folded_paths,
             facts: list_facts(visit, shown),
@@ -129,6 +131,37 @@ fn translate_step(t: &Texts, step: &str) -> String {
     step.to_owned()
 }
 
+/// Those for auditors are only in the console, which is not translated.
+fn list_warnings(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<&'static str> {
+    let mut warnings = Vec::from_iter((!shown.item.is_active).then_some(visit.t.account_disabled));
+    if !visit.is_console {
+        return warnings;
+    }
+
+    let has_access =
+        shown.at_close.as_ref().is_some_and(|one| !one.held.is_empty() || !one.eligible.is_empty());
+    warnings.extend((has_access && shown.item.state == ItemState::Removed).then_some("Had other access"));
+    warnings.extend(shown.is_added_at_close.then_some("Granted during the review"));
+    warnings.extend(shown.is_self_decided.then_some("Not independent"));
+    warnings
+}
+
+/// What is deleted has only its ID.
+fn name_subjects(page: &Page<'_>, subjects: &[ReviewSubject]) -> String {
+    let find_name = |subject: &ReviewSubject| match subject {
+        ReviewSubject::Application(id) => {
+            Some(client::find(page.view, page.account, id).ok()??.value.name.to_string())
+        }
+        ReviewSubject::Group(id) => {
+            Some(group::find(page.view, page.account, *id).ok()??.value.name.to_string())
+        }
+        ReviewSubject::Administrators => Some("Administrator rights".to_owned()),
+    };
+
+    let names = subjects.iter().map(|subject| find_name(subject).unwrap_or_else(|| subject.to_string()));
+    names.collect::<Vec<_>>().join(", ")
+}
+
 fn list_facts(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<ItemFact> {
     let t = visit.t;
     let item = &shown.item;
@@ -158,6 +191,13 @@ fn list_facts(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<ItemFact> {
     let outcome = if is_undecided { ItemState::Removed } else { item.state };
     add(label_state(t, outcome).0, &decider, verdict.map(|one| one.at).or(item.removed_at));
     add(t.review_comment, verdict.and_then(|one| one.comment.as_deref()).unwrap_or_default(), None);
+
+    if let Some(found) = shown.at_close.as_ref().filter(|_| visit.is_console) {
+        let held = name_subjects(visit.page, &found.held);
+        add("Access at the close", if held.is_empty() { "none" } else { &held }, None);
+        add("Eligible at the close", &name_subjects(visit.page, &found.eligible), None);
+        add("Account not deactivated", &name_subjects(visit.page, &found.accounts), None);
+    }
     facts
 }
 

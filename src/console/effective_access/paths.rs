@@ -111,7 +111,7 @@ impl Tag {
             Kind::Application => "apps",
             Kind::Group => "group",
             Kind::Role => "role",
-            Kind::Root | Kind::Operator => "shield",
+            Kind::Root | Kind::Operator | Kind::ScimClient => "shield",
         };
         Self { icon, name: name_of(item), page: page_of(page, item) }
     }
@@ -146,7 +146,9 @@ pub(crate) fn name_of(item: &Item) -> String {
     match item.kind {
         Kind::Root => "Root user".to_owned(),
         Kind::Operator => "Cluster operator".to_owned(),
-        Kind::Application | Kind::Group | Kind::Role => item.name.clone().unwrap_or_else(|| item.to_string()),
+        Kind::Application | Kind::Group | Kind::Role | Kind::ScimClient => {
+            item.name.clone().unwrap_or_else(|| item.to_string())
+        }
     }
 }
 
@@ -157,6 +159,6 @@ pub(crate) fn page_of(page: &Page<'_>, item: &Item) -> Option<String> {
         Kind::Application => Some(format!("/console/{account}/applications/{id}?tab=access")),
         Kind::Group => Some(format!("/console/{account}/groups/{id}")),
         Kind::Role => Some(format!("/console/{account}/roles/{id}")),
-        Kind::Root | Kind::Operator => None,
+        Kind::Root | Kind::Operator | Kind::ScimClient => None,
     }
 }

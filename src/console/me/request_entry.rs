@@ -25,6 +25,7 @@ pub(crate) struct RequestEntry {
     /// The end of the membership that it has given.
     pub(crate) until: Option<Moment>,
     pub(crate) decided_by: Option<String>,
+    pub(crate) is_self_decided: bool,
     pub(crate) may_decide: bool,
     /// The label of the requester's button.
     pub(super) cancel: Option<&'static str>,
@@ -64,6 +65,7 @@ impl RequestEntry {
             created: When::new(t, request.created_at, now),
             until: end.filter(|_| is_approved).map(Moment::with_zone),
             decided_by: named.decided_by.as_ref().filter(|_| has_approver).map(NamedPrincipal::display_name),
+            is_self_decided: named.independence.is_some(),
             may_decide: named.may_decide,
             cancel,
         }

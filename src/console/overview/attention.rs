@@ -2,7 +2,7 @@
 
 use conclave_cluster::state::View;
 
-use super::{counted, lifecycle};
+use super::{counted, lifecycle, removals};
 use crate::access_reviews::may_oversee;
 use crate::alerts::AlertEntry;
 use crate::app::read_budget::run_if_cheap;
@@ -102,6 +102,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     if !unreviewable.is_empty() && may_oversee(page)? {
         issues.extend(unreviewable.iter().map(describe_unreviewable));
     }
+    issues.extend(removals::issues(page).await?);
     if let Some((title, hint)) = degradation(page).await? {
         issues.insert(0, Issue::new("bad", "cluster", title.to_owned(), &hint, CLUSTER));
     }

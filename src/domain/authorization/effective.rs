@@ -24,7 +24,7 @@ mod user_access;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-pub use audience::{Audience, Entitlement, Roster, count_users, users_of};
+pub use audience::{Audience, Entitlement, Roster, count_users, list_administrative_services, users_of};
 pub use grantor::{Granted, Grantor, Source};
 pub use group_right::{GroupRight, has_holders};
 pub use mfa::Mfa;

@@ -245,6 +245,10 @@ pub const STRICT_MFA: u32 = 9;
 pub const ELIGIBLE_AUTHORS: u32 = 9;
 /// A shorter retention waits: see [`crate::audit::retention`]. The reasons of access requests stay with the login of a deleted user.
 pub const RETENTION_DELAY: u32 = 9;
+/// A review records the access at its close, and the removals that others must carry out.
+pub const FINAL_ACCESS: u32 = 9;
+/// Requests and reviews share one rule of independence, for which holders of `*` are authors too.
+pub const INDEPENDENCE: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

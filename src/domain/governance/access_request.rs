@@ -4,6 +4,7 @@
 //! Access changes only through memberships with an [end date](crate::end_date), so the row guards revoke what depends on it.
 
 pub mod activation;
+mod approver;
 mod command;
 mod decision;
 pub(crate) mod eligibility;
@@ -29,6 +30,7 @@ use crate::{
     AccessRequestId, AccountId, GroupId, Label, Lifetime, Principal, Read, Rejection, Resource, Timestamp,
     UserId, end_date, group, is_invisible, level,
 };
+pub use approver::is_self_decided;
 pub use command::AccessRequestCommand;
 pub use eligibility::is_eligible;
 pub use requestable::{RequestableGroup, count_own_pending, is_eligible_for_any, list_requestable};

@@ -11,16 +11,19 @@
 
 mod command;
 mod decisions;
+mod final_access;
 mod item;
 pub(crate) mod kept_out;
 mod listing;
 mod plan;
+pub(crate) mod rejected;
 mod retention;
 mod reviewed;
 mod reviewer;
 mod scope;
 mod steps;
 pub(crate) mod store;
+mod subject;
 mod survey;
 #[cfg(test)]
 mod tests;
@@ -34,14 +37,19 @@ use crate::rows::tables;
 use crate::{AccountId, GroupId, Label, Lifetime, Principal, Read, Rejection, Rows, Timestamp, UserId};
 pub use command::{AccessReviewCommand, may_run};
 pub use decisions::{ItemDecision, MAX_COMMENT, MAX_DECISIONS, ReviewDecision, rehearse};
+pub use final_access::{
+    CheckChange, CheckOutcome, CheckStep, FinalAccess, FinalCheck, ItemNotes, has_notes, read_notes,
+};
 pub use item::{ItemCounts, ItemState, ItemVerdict, ReviewItem, ReviewItemId, ReviewPath, ReviewSection};
 pub use plan::plan_steps;
+pub use rejected::{RejectedGrant, list_pending_removals};
 pub use retention::find_expired;
-pub use reviewed::Reviewed;
+pub use reviewed::{GrantOwner, Reviewed};
 pub use reviewer::{REMOVING_PERMISSIONS, Reviewer};
 pub use scope::check_size;
 pub use steps::{ItemBatch, ReviewStep};
 pub use store::{find, find_item, list, list_active, list_items, read_section};
+pub use subject::{ReviewSubject, SubjectSet};
 
 /// Reviews are numbered from 1 in each account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -80,7 +88,7 @@ pub struct ReviewSettings {
 pub enum ReviewPhase {
     Listing(LastListed),
     Open,
-    /// The leader settles the open items.
+    /// The leader settles the open items, and then records who has access.
     Closing(ReviewEnding),
     /// With the SHA-256 of the CSV file, in hexadecimal. Nothing changes any more.
     Closed(ReviewEnding, String),
@@ -94,7 +102,7 @@ pub type LastListed = Option<(Reviewed, Principal)>;
 pub enum ReviewEnding {
     Due,
     Early(Principal),
-    /// By a restore, or before all items were listed.
+    /// By a restore, or because not all items could be listed.
     Canceled,
 }
 

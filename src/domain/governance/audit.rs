@@ -41,6 +41,7 @@ use detail::method;
 pub(crate) use detail::{facts, facts_of};
 use facts::Facts;
 
+use crate::access_review::AccessReview;
 use crate::directory::ldap;
 use crate::factor::FactorCommand;
 use crate::lockout::RefusedSignIn;
@@ -259,6 +260,17 @@ pub(crate) fn append_created(
 ) -> Result<(), Rejection> {
     let after = facts_of(context, Audited::Name(object))?;
     append_caused(context, name, target, cause, &Facts::default(), &after)
+}
+
+/// Records the start of a review, with its settings.
+pub(crate) fn append_new_review(context: &mut Context<'_>, review: &AccessReview) -> Result<(), Rejection> {
+    let has_details = context.level >= level::FINAL_ACCESS;
+    let after = if has_details { Facts::of_review(&review.settings) } else { Facts::default() };
+    let (changes, continuations) = detail::describe(context, &Facts::default(), &after);
+
+    let target = review.id.target();
+    append_beside(context, "access-review.create", target.clone(), &changes)?;
+    append_continuations(context, &target, &continuations)
 }
 
 /// Records what a directory or an invitation has changed in an object. `cause` is one that [`changes::Changes`] knows.

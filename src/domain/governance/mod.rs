@@ -3,4 +3,5 @@
 pub mod access_request;
 pub mod access_review;
 pub mod audit;
+pub(crate) mod independence;
 pub mod offboarding;

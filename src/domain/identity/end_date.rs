@@ -18,7 +18,9 @@ pub use asserted::Asserted;
 pub(crate) use asserted::{UsedGrants, reveals_grants};
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
-pub(crate) use store::{clear, clear_past, index_all, inherit, keep_after_deletion, keep_out, note_work};
+pub(crate) use store::{
+    clear, clear_past, forget_expiry, index_all, inherit, keep_after_deletion, keep_out, note_work,
+};
 
 use uuid::Uuid;
 

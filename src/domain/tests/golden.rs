@@ -20,7 +20,7 @@ mod end_dates;
 mod enum_lines;
 mod export_rules;
 mod factors;
-mod federation;
+pub(crate) mod federation;
 mod guards;
 mod imports;
 mod ldap;

@@ -160,6 +160,57 @@ async fn applications_of_every_protocol_are_listed_and_programs_are_not() {
 }
 
 #[tokio::test]
+async fn service_accounts_and_scim_clients_are_listed_among_the_administrators_on_request() {
+    let company = Company::new().await;
+    let Company { world, account } = &company;
+    company.create("/roles", json!({"name": "support", "template": "help-desk"})).await;
+    company.create("/bindings", json!({"principal": "groups/Platform", "role": "support", "on": "*"})).await;
+    for (name, roles) in
+        [("deploy", json!(["support"])), ("nested", json!([])), ("plain", json!(["engineer"]))]
+    {
+        company.create("/service-accounts", json!({"name": name, "roles": roles})).await;
+    }
+    company.change("PUT", "/groups/Platform/members/service-accounts/nested").await;
+    company.create("/directories", json!({"name": "entra"})).await;
+
+    let ann = "ann: Platform > role support";
+    let all = [
+        ann,
+        "deploy: role support",
+        "entra: SCIM client",
+        "nested: Platform > role support",
+        "root: root user",
+    ];
+    assert_eq!(company.list("/administrators").await, [ann, "root: root user"]);
+
+    let mut paged = Vec::new();
+    let mut page = company.get("/administrators?machines=true&limit=2").await;
+    paged.extend(describe_users(&page));
+    while let Some(next) = page["next"].as_str() {
+        page = company.get(&format!("/administrators?machines=true&limit=2&cursor={next}")).await;
+        paged.extend(describe_users(&page));
+    }
+    paged.sort();
+    assert_eq!(paged, all);
+
+    let file = account.ask(world, 0, "GET", "/administrators?machines=true&format=csv").await.is(200);
+    let text = String::from_utf8_lossy(&file.body);
+    let mut kinds: Vec<_> = text.lines().filter_map(|line| line.rsplit('"').nth(1)).collect();
+    kinds.sort_unstable();
+    assert_eq!(
+        kinds,
+        ["principal_type", "scim_client", "service_account", "service_account", "user", "user"]
+    );
+
+    for path in ["/administrators?machines=true&search=ann", "/roles/support/users?machines=true"] {
+        account.ask(world, 0, "GET", path).await.says(400, "invalid_value");
+    }
+    account.role(world, "reader", &["iam:users:read", "iam:roles:read"]).await;
+    let reader = account.user(world, "rita", &["reader"]).await;
+    world.get(0, account.at("/administrators?machines=true")).by(&reader.token).await.is(403);
+}
+
+#[tokio::test]
 async fn administrators_without_mfa_are_found_also_through_groups() {
     let company = Company::new().await;
     let Company { world, account } = &company;

@@ -8,8 +8,9 @@ from signal import SIGKILL
 
 from firm import HOUR_S, decide_items, parse_csv, send_to
 from processes import until
+from proxy import always
 from stage import StagedTest
-from wire import PATIENCE_S, wait_for
+from wire import PATIENCE_S, scim_error, wait_for
 
 
 class ReviewTest(StagedTest):
@@ -47,6 +48,50 @@ class SmallReview(ReviewTest):
 
         lena = f"user/{self.root.find_user_id('lena')}"
         self.assertCountEqual([row["decided_by"] for row in self.download_evidence(review)], ["", lena, lena, "system"])
+
+
+class AccessAtTheClose(ReviewTest):
+    def close(self, review):
+        """Returns the rows of the evidence by login."""
+        self.root.call("POST", f"{review}/close")
+        self.firm.wait_for_state(review, "closed")
+        logins = {f"user/{item['holder']['id']}": item["holder"]["login"] for item in self.root.list_all(f"{review}/items")}
+        rows = self.download_evidence(review)
+        return {login: [row for row in rows if row["holder"] == holder] for holder, login in logins.items()}
+
+    def test_a_lead_who_moves_to_an_inner_group_has_not_lost_the_application(self):
+        firm = self.firm
+        ops = self.root.call("GET", "groups/Ops")["id"]
+        interns = self.root.create_group("Interns")
+        self.root.call("PUT", "groups/Ops/members/groups/Interns")
+        self.root.call("PATCH", "roles/lead", {"manages": {"groups": [ops, interns]}})
+        self.root.call("PUT", "groups/Ops/members/users/lena")
+        review = firm.start_review(self.stage.now() + HOUR_S)
+
+        lena = self.root.find_user_id("lena")
+        firm.lena.call("PUT", f"groups/{interns}/members/users/{lena}")
+        firm.lena.call("DELETE", f"groups/{ops}/members/users/{lena}")
+
+        rows = self.close(review)["lena"]
+        self.assertEqual(
+            [(row["paths"], row["state"], row["added_at_close"], row["access_at_close"]) for row in rows],
+            [("Ops > Pager", "removed", "", "client/app"), ("Interns > Ops > Pager", "not_reviewed", "true", "client/app")],
+        )
+
+    def test_a_removal_that_has_not_reached_the_application_is_pending(self):
+        firm = self.firm
+        self.root.create_users(["bo", "cy"], "Ops")
+        application, proxy = self.enterContext(firm.provision())
+        review = firm.start_review(self.stage.now() + HOUR_S)
+        decide_items(firm.lena, review, bo="remove")
+        wait_for("the deactivation", application.list_active, ["cy"])
+        wait_for("its record", lambda: sorted(link["state"] for link in self.root.list_all("clients/app/provisioning/users")), ["active", "deactivated"])
+
+        proxy.fault = always(scim_error(500, "Internal error"))
+        decide_items(firm.lena, review, cy="remove")
+        rows = self.close(review)
+        outcomes = {login: (row["state"], bool(row["removed_at"]), row["accounts_at_close"]) for login, [row] in rows.items()}
+        self.assertEqual(outcomes, {"bo": ("removed", True, ""), "cy": ("removal_pending", False, "client/app")})
 
 
 class LargeReview(ReviewTest):

@@ -43,6 +43,10 @@ pub(super) struct RequestView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     decided_by: Option<PartyView>,
+    /// `self`, only if that and the requester may be one person: one of them has set a credential of the other.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    independence: Option<&'static str>,
     /// When that was (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -181,6 +185,7 @@ impl RequestView {
             user,
             group_name,
             decided_by,
+            independence,
             expires_at,
             is_active,
             is_removed,
@@ -200,6 +205,7 @@ impl RequestView {
             created_at: Rfc3339::from(request.created_at),
             expires_at: expires_at.map(Rfc3339::from),
             decided_by: decided_by.map(PartyView::from),
+            independence,
             decided_at: request.decided_at.map(Rfc3339::from),
             comment: Some(request.comment).filter(|text| !text.is_empty()),
             canceled_at: request.canceled_at.map(Rfc3339::from),

@@ -5,8 +5,12 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::app::access_reviews::{DecisionPreview, PreviewedLoss, ShownItem, ShownReview, name_source};
-use crate::domain::access_review::{ItemCounts, ItemState, ReviewItem, ReviewItemId, ReviewPath};
+use crate::app::access_reviews::{
+    AccessAtClose, DecisionPreview, PreviewedLoss, ShownItem, ShownReview, name_source,
+};
+use crate::domain::access_review::{
+    ItemCounts, ItemState, ReviewItem, ReviewItemId, ReviewPath, ReviewSubject,
+};
 use crate::domain::effective::Mfa;
 use crate::fields::Rfc3339;
 use crate::native::party::PartyView;
@@ -19,7 +23,7 @@ pub(super) struct ReviewView {
     id: String,
     /// The name that reviewers see.
     name: String,
-    /// `listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or before all items were listed.
+    /// `listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or because not all items could be listed.
     state: &'static str,
     /// The client IDs of the reviewed applications.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -75,13 +79,14 @@ struct ReviewProgressView {
     kept: u32,
     /// Those whose grant is gone.
     removed: u32,
-    /// Those that a directory or an identity provider must still remove.
+    /// Those that a directory, an identity provider or a configuration must still remove, or whose provisioned account was
+    /// active at the close.
     removal_pending: u32,
-    /// Those that were open when the review ended.
+    /// Those that were open when the review ended, or were added then.
     not_reviewed: u32,
 }
 
-/// One direct grant, as it was when the review started. Only the names of users and service accounts are current.
+/// One direct grant, as it was when the review listed it. Only the names of users and service accounts are current.
 #[derive(Serialize, ToSchema)]
 #[schema(as = AccessReviewItem)]
 pub(super) struct ReviewItemView {
@@ -143,13 +148,39 @@ pub(super) struct ReviewItemView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     removed_at: Option<Rfc3339>,
+    /// `self`, only if the reviewer and the holder may be one person: one of them has set a credential of the other.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    independence: Option<&'static str>,
+    /// Only for a grant that the review found when it closed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    added_at_close: Option<bool>,
+    /// With `iam:audit:read`, once the review is closed: what the holder had then, by any grant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    at_close: Option<AccessAtCloseView>,
+}
+
+/// Subjects of a review, each as `client/ID`, `group/ID` or `administrators`.
+#[derive(Serialize, ToSchema)]
+#[schema(as = AccessAtClose)]
+struct AccessAtCloseView {
+    /// When the access was computed (RFC 3339).
+    checked_at: Rfc3339,
+    /// Those that the holder had.
+    access: Vec<String>,
+    /// Those that the holder could activate.
+    eligible: Vec<String>,
+    /// The applications that no longer admitted the holder, and had not confirmed the deactivation of the provisioned account.
+    accounts: Vec<String>,
 }
 
 /// What an item grants.
 #[derive(Serialize, ToSchema)]
 #[schema(as = AccessReviewGrant)]
 struct ReviewGrantView {
-    /// `group`, `role`, `application` for an entry of `access.users`, or `operator`.
+    /// `group`, `role`, `application` for an entry of `access.users`, `operator`, or `everyone` for an application that admits all users.
     #[serde(rename = "type")]
     kind: &'static str,
     /// The group's ID, the role's name, the client ID, or `cluster`.
@@ -254,7 +285,18 @@ impl ReviewView {
 
 impl ReviewItemView {
     pub(super) fn new(shown: ShownItem) -> Self {
-        let ShownItem { id, item, section, holder, grantor, decider, can_decide } = shown;
+        let ShownItem {
+            id,
+            item,
+            section,
+            holder,
+            grantor,
+            decider,
+            can_decide,
+            is_self_decided,
+            is_added_at_close,
+            at_close,
+        } = shown;
         let verdict = item.verdict.as_ref();
 
         Self {
@@ -280,6 +322,21 @@ impl ReviewItemView {
             decided_at: verdict.map(|one| Rfc3339::from(one.at)),
             comment: verdict.and_then(|one| one.comment.clone()),
             removed_at: item.removed_at.map(Rfc3339::from),
+            independence: is_self_decided.then_some("self"),
+            added_at_close: is_added_at_close.then_some(true),
+            at_close: at_close.as_ref().map(AccessAtCloseView::new),
+        }
+    }
+}
+
+impl AccessAtCloseView {
+    fn new(found: &AccessAtClose) -> Self {
+        let name = |subjects: &[ReviewSubject]| subjects.iter().map(ToString::to_string).collect();
+        Self {
+            checked_at: Rfc3339::from(found.checked_at),
+            access: name(&found.held),
+            eligible: name(&found.eligible),
+            accounts: name(&found.accounts),
         }
     }
 }

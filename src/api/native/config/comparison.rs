@@ -6,11 +6,11 @@ use super::change::{Change, Verb};
 use super::document::path_of;
 use super::entry::Entries;
 use super::kind::{Kind, Scope};
+use crate::domain::access_review::{self, RejectedGrant, Reviewed};
 use crate::domain::configuration::Object;
 use crate::domain::{Rejection, authority};
 use crate::http::problem::Problem;
 
-#[derive(Default)]
 pub(super) struct Comparison {
     pub(super) changes: Vec<Change>,
     /// The objects that the configuration lists.
@@ -18,6 +18,8 @@ pub(super) struct Comparison {
     notes: Vec<String>,
     /// How many unchanged objects get their first owner.
     claimed: usize,
+    /// The grants that a review has rejected, and that the draft has.
+    rejected: Vec<RejectedGrant>,
 }
 
 #[derive(Clone, Copy)]
@@ -28,6 +30,12 @@ pub(super) struct Sides<'s> {
 }
 
 impl Comparison {
+    pub(super) fn new(drafted: Scope<'_>) -> Result<Self, Rejection> {
+        let mut rejected = access_review::list_pending_removals(drafted.rows, drafted.account)?;
+        rejected.retain(|grant| grant.find_object().is_some());
+        Ok(Self { changes: Vec::new(), listed: Vec::new(), notes: Vec::new(), claimed: 0, rejected })
+    }
+
     pub(super) fn add_section(
         &mut self,
         kind: &dyn Kind,
@@ -47,6 +55,9 @@ impl Comparison {
                 let mut notes = Vec::new();
                 if is_listed(key) {
                     notes.extend(self.claim(sides, object, change.as_ref().map(|change| change.action))?);
+                    let rejected =
+                        self.rejected.iter().filter(|grant| grant.find_object().as_ref() == Some(object));
+                    notes.extend(rejected.map(describe_rejected));
                 }
                 if let Some(change) = &change {
                     let scope = if new.is_some() { sides.drafted } else { sides.live };
@@ -97,4 +108,16 @@ impl Comparison {
             (Some(_), _) | (None, Some(Verb::Create | Verb::Delete)) => None,
         })
     }
+}
+
+fn describe_rejected(grant: &RejectedGrant) -> String {
+    let what = if let Reviewed::Role(name) = &grant.reviewed {
+        format!("the role `{name}`")
+    } else {
+        format!("the user `{}`", grant.holder.id())
+    };
+    format!(
+        "lists {what}, which access review {} (`{}`) has rejected: remove it",
+        grant.review.0, grant.review_name
+    )
 }

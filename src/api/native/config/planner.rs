@@ -280,7 +280,8 @@ impl Planner<'_> {
 
     fn compare(&mut self, parts: &[Part<'_>]) -> Result<Comparison, Problem> {
         let rows = self.draft.rows(self.live.rows);
-        let (drafted, mut comparison) = (Scope { rows: &rows, ..self.live }, Comparison::default());
+        let drafted = Scope { rows: &rows, ..self.live };
+        let mut comparison = Comparison::new(drafted)?;
         for Part { kind, stored, listed } in parts {
             let sides = Sides { live: self.live, drafted, caller: &self.caller };
             comparison.add_section(*kind, sides, stored, &|key| listed.contains_key(key))?;

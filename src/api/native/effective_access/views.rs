@@ -3,8 +3,10 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::app::effective_access::{GrantedBy, Holding, ListedUser, Path, Profile, Step, UserAccess};
-use crate::domain::effective::Protocol;
+use crate::app::effective_access::{
+    GrantedBy, Holding, ListedMachine, ListedUser, Path, Profile, Step, UserAccess,
+};
+use crate::domain::effective::{Mfa, Protocol};
 use crate::fields::{EmailText, LabelText, Rfc3339, UuidText};
 
 /// A user, with the paths by which the user has access.
@@ -27,6 +29,10 @@ pub(super) struct ListedUserView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_used_at: Option<Rfc3339>,
+    /// Only with `machines=true`, if `user` describes no user: `service_account` or `scim_client`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    principal_type: Option<&'static str>,
 }
 
 /// Everything that a user has.
@@ -128,7 +134,7 @@ struct PathView {
 #[derive(Serialize, ToSchema)]
 #[schema(as = AccessStep)]
 struct StepView {
-    /// `group`, `role` or `application`. For administrators also `root` or `operator`.
+    /// `group`, `role` or `application`. For administrators also `root`, `operator` or `scim_client`.
     #[serde(rename = "type")]
     kind: &'static str,
     /// The group's ID, the role's name or the client ID, if the caller may read it.
@@ -197,6 +203,32 @@ impl From<ListedUser> for ListedUserView {
             paths: convert(listed.paths),
             truncated: listed.are_paths_cut.then_some(true),
             last_used_at: listed.last_used.map(Rfc3339::from),
+            principal_type: None,
+        }
+    }
+}
+
+impl From<ListedMachine> for ListedUserView {
+    fn from(machine: ListedMachine) -> Self {
+        let status = machine.status_name();
+        let user = ProfileView {
+            id: UuidText::new(machine.id),
+            name: Some(machine.name),
+            email: None,
+            first_name: None,
+            last_name: None,
+            status,
+            mfa: Mfa::None.name(),
+            last_sign_in_at: None,
+        };
+
+        Self {
+            user,
+            paths: convert(machine.paths),
+            eligible: None,
+            truncated: machine.are_paths_cut.then_some(true),
+            last_used_at: None,
+            principal_type: Some(machine.kind.name()),
         }
     }
 }

@@ -370,7 +370,7 @@ pub(super) const TEXTS: Texts = Texts {
     review_pending: "Removal pending",
     review_missed: "Not reviewed",
     review_all: "All",
-    review_pending_hint: "Another system manages the group. The access stays until the member is removed there, so tell its administrator.",
+    review_pending_hint: "Another system manages this access. It stays until it is removed there, so tell its administrator.",
     review_granted_by: "Granted by",
     review_other_system: "Another system",
     review_last_sign_in: "Last sign-in",

@@ -18,7 +18,7 @@ use crate::domain::audit::{Observation, Trail};
 use crate::domain::authority::permission;
 use crate::domain::{Origin, Rejection, Timestamp};
 
-const COLUMNS: [&str; 18] = [
+const COLUMNS: [&str; 19] = [
     "id",
     "state",
     "type",
@@ -37,6 +37,7 @@ const COLUMNS: [&str; 18] = [
     "canceled_at",
     "removed",
     "removed_at",
+    "independence",
 ];
 const AT_ONCE: usize = 500;
 
@@ -105,7 +106,16 @@ impl RequestReader {
 
 fn format_row(named: NamedRequest) -> String {
     let NamedRequest {
-        request, state, user, group_name, decided_by, expires_at, is_removed, removed_at, ..
+        request,
+        state,
+        user,
+        group_name,
+        decided_by,
+        expires_at,
+        is_removed,
+        removed_at,
+        independence,
+        ..
     } = named;
     let time = |at: Option<Timestamp>| at.map(|at| rfc3339(LogTime(at.0))).unwrap_or_default();
 
@@ -128,6 +138,7 @@ fn format_row(named: NamedRequest) -> String {
         time(request.canceled_at),
         is_removed.to_string(),
         time(removed_at),
+        independence.unwrap_or_default().to_owned(),
     ];
     spreadsheet::line(cells.iter().map(String::as_str))
 }

@@ -3,6 +3,8 @@
 //! # Why no byte may change
 //! The audit log has the SHA-256 of each closed review's file, and every later release must write that file again. So a line
 //! depends only on its stored item and section. Logins change and are erased, so only another form of the file has them.
+//!
+//! New columns go behind all others, and only into the files of reviews that have their data.
 
 use std::io;
 use std::sync::Arc;
@@ -21,7 +23,8 @@ use crate::app::record::hex;
 use crate::app::{App, Caller, Failure};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::access_review::{
-    self, REMOVING_PERMISSIONS, ReviewId, ReviewItem, ReviewItemId, ReviewSection,
+    self, AccessReview, ItemNotes, REMOVING_PERMISSIONS, ReviewId, ReviewItem, ReviewItemId, ReviewSection,
+    ReviewSettings, SubjectSet,
 };
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::authority::permission;
@@ -35,6 +38,16 @@ pub struct EvidenceOptions {
     pub filter: ItemFilter,
     /// Adds the current logins as further columns.
     pub has_logins: bool,
+}
+
+/// What a file has beside the stored items.
+#[derive(Clone, Copy)]
+struct Columns<'r> {
+    /// Reads the logins.
+    names: Option<&'r ReviewReader>,
+    has_notes: bool,
+    /// A mere reviewer does not learn what the holders have by other grants.
+    has_access: bool,
 }
 
 const COLUMNS: [&str; 21] = [
@@ -61,6 +74,14 @@ const COLUMNS: [&str; 21] = [
     "comment",
 ];
 const LOGIN_COLUMNS: [&str; 3] = ["holder_login", "granted_by_login", "decided_by_login"];
+const NOTE_COLUMNS: [&str; 6] = [
+    "independence",
+    "added_at_close",
+    "access_at_close",
+    "eligible_at_close",
+    "accounts_at_close",
+    "access_checked_at",
+];
 
 impl App {
     /// Audits an export and starts it. Also returns the name of the file.
@@ -71,10 +92,10 @@ impl App {
         reading: LongRead,
         origin: Origin,
     ) -> Result<(String, Outgoing), Failure> {
-        let ids = reader
+        let (found, ids) = reader
             .read_in_background(move |reader, reviewer| {
-                reader.find_visible(reviewer, review)?;
-                reader.list_ids(reviewer, review, options.filter, None, usize::MAX)
+                let found = reader.find_visible(reviewer, review)?;
+                Ok((found, reader.list_ids(reviewer, review, options.filter, None, usize::MAX)?))
             })
             .await?;
         let part = if reader.is_auditor && options.filter == ItemFilter::default() { "" } else { "-part" };
@@ -105,11 +126,19 @@ impl App {
             Ok(())
         };
 
+        let has_notes = found.sha256().is_none() || access_review::has_notes(&reader.rows, account, review)?;
         let revision = reader.rows.revision();
         let write = move |to: mpsc::Sender<Bytes>| -> io::Result<()> {
             let mut file = TextParts::new(to);
             let names = options.has_logins.then_some(&reader);
-            write_file(&reader.rows, account, review, &ids, names, &mut |text| file.push(text))?;
+            write_file(
+                &reader.rows,
+                account,
+                &found,
+                &ids,
+                Columns { names, has_notes, has_access: reader.is_auditor },
+                &mut |text| file.push(text),
+            )?;
             file.flush()
         };
         Ok((name, Outgoing { revision, parts: self.start_download(account, reading, write, authorize) }))
@@ -117,14 +146,26 @@ impl App {
 }
 
 /// The SHA-256 of the file with all items.
-pub(super) fn compute_digest(rows: &View, account: AccountId, review: ReviewId) -> Result<String, Rejection> {
-    let ids = access_review::list_items(rows, account, review, (None, None), None, usize::MAX)?;
+pub(super) fn compute_digest(
+    rows: &View,
+    account: AccountId,
+    review: &AccessReview,
+) -> Result<String, Rejection> {
+    let ids = access_review::list_items(rows, account, review.id, (None, None), None, usize::MAX)?;
+    let has_notes = access_review::has_notes(rows, account, review.id)?;
 
     let mut digest = Sha256::new();
-    let written = write_file(rows, account, review, &ids, None, &mut |text| {
-        digest.update(text.as_bytes());
-        Ok(())
-    });
+    let written = write_file(
+        rows,
+        account,
+        review,
+        &ids,
+        Columns { names: None, has_notes, has_access: true },
+        &mut |text| {
+            digest.update(text.as_bytes());
+            Ok(())
+        },
+    );
     written.map_err(|_| Rejection::Damaged)?;
     Ok(hex(&digest.finalize()))
 }
@@ -154,12 +195,13 @@ fn read_rights(caller: &Caller, rows: &View) -> Result<(Vec<bool>, Managed), Rej
 fn write_file(
     rows: &View,
     account: AccountId,
-    review: ReviewId,
+    AccessReview { id: review, settings, .. }: &AccessReview,
     ids: &[ReviewItemId],
-    names: Option<&ReviewReader>,
+    Columns { names, has_notes, has_access }: Columns<'_>,
     write: &mut dyn FnMut(&str) -> io::Result<()>,
 ) -> io::Result<()> {
-    write(&format_head(names.is_some()))?;
+    let review = *review;
+    write(&format_head(names.is_some(), has_notes))?;
 
     for run in ids.chunk_by(|one, next| one.section == next.section) {
         let Some(first) = run.first() else { continue };
@@ -170,7 +212,17 @@ fn write_file(
             let item = found.ok_or(io::ErrorKind::NotFound)?;
             let logins =
                 names.map(|reader| read_logins(reader, &item)).transpose().map_err(io::Error::other)?;
-            write(&format_line(review, *id, &section, &item, &logins.unwrap_or_default()))?;
+
+            let mut further = logins.unwrap_or_default();
+            if has_notes {
+                let notes =
+                    access_review::read_notes(rows, account, review, *id).map_err(io::Error::other)?;
+                further.extend(format_notes(
+                    settings,
+                    &ItemNotes { access: notes.access.filter(|_| has_access), ..notes },
+                ));
+            }
+            write(&format_line(review, *id, &section, &item, &further))?;
         }
     }
     Ok(())
@@ -188,8 +240,9 @@ fn read_logins(reader: &ReviewReader, item: &ReviewItem) -> Result<Vec<String>, 
     Ok(logins)
 }
 
-fn format_head(has_logins: bool) -> String {
-    let titles = COLUMNS.into_iter().chain(LOGIN_COLUMNS.into_iter().filter(|_| has_logins));
+fn format_head(has_logins: bool, has_notes: bool) -> String {
+    let logins = LOGIN_COLUMNS.into_iter().filter(|_| has_logins);
+    let titles = COLUMNS.into_iter().chain(logins).chain(NOTE_COLUMNS.into_iter().filter(|_| has_notes));
     format!("{}{}", spreadsheet::BEGINNING, spreadsheet::line(titles))
 }
 
@@ -198,7 +251,7 @@ fn format_line(
     id: ReviewItemId,
     section: &ReviewSection,
     item: &ReviewItem,
-    logins: &[String],
+    further: &[String],
 ) -> String {
     let grantor = item.granted_by.as_ref();
     let verdict = item.verdict.as_ref();
@@ -229,7 +282,24 @@ fn format_line(
         or_empty(item.removed_at.map(format_time)),
         or_empty(verdict.and_then(|one| one.comment.as_deref())),
     ];
-    spreadsheet::line(cells.iter().chain(logins).map(String::as_str))
+    spreadsheet::line(cells.iter().chain(further).map(String::as_str))
+}
+
+fn format_notes(settings: &ReviewSettings, notes: &ItemNotes) -> [String; NOTE_COLUMNS.len()] {
+    let (checked_at, access) = notes.access.unzip();
+    let access = access.unwrap_or_default();
+    let list = |set: SubjectSet| {
+        settings.select_subjects(set).iter().map(ToString::to_string).collect::<Vec<_>>().join(" | ")
+    };
+
+    [
+        or_empty(notes.is_self_decided.then_some("self")),
+        or_empty(notes.is_added_at_close.then_some("true")),
+        list(access.held),
+        list(access.eligible),
+        list(access.accounts),
+        or_empty(checked_at.map(format_time)),
+    ]
 }
 
 fn format_time(at: Timestamp) -> String {
@@ -245,10 +315,12 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::domain::access_review::{ItemState, ItemVerdict, ReviewDecision, ReviewPath, Reviewed};
+    use crate::domain::access_review::{
+        FinalAccess, ItemState, ItemVerdict, ReviewDecision, ReviewPath, Reviewed,
+    };
     use crate::domain::effective::Grantor;
     use crate::domain::openid::client::ClientId;
-    use crate::domain::{GroupId, Principal, ServiceId, UserId};
+    use crate::domain::{GroupId, Label, Principal, ServiceId, UserId};
 
     /// If this fails, closed reviews no longer match their hashes. Keep the old format for them.
     #[test]
@@ -295,12 +367,46 @@ mod tests {
             "\"'@left \"\"us\"\";'+1\n '-2\"\r\n",
         );
         let written = format_line(ReviewId(7), ReviewItemId { section: 3, holder }, &section, &item, &[]);
-        assert_eq!(format_head(false), head);
+        assert_eq!(format_head(false, false), head);
         assert_eq!(written, line.replace("NIL", &Uuid::nil().to_string()));
         assert_eq!(
             ItemState::ALL.map(ItemState::name).join(" "),
             "open kept removed removal_pending not_reviewed"
         );
         assert_eq!([Mfa::Optional, Mfa::None].map(Mfa::name), ["optional", "none"]);
+    }
+
+    /// The same for the columns that later reviews have.
+    #[test]
+    fn the_bytes_of_the_notes_never_change() {
+        let settings = ReviewSettings {
+            name: Label::parse("Q1").unwrap(),
+            applications: ["wiki", "aws"].map(|id| ClientId::parse(id).unwrap()).into(),
+            groups: [GroupId::new(Uuid::nil())].into(),
+            administrators: true,
+            due_at: Timestamp(0),
+            undecided: ReviewDecision::Keep,
+        };
+        let access = FinalAccess {
+            held: SubjectSet(0b0101),
+            eligible: SubjectSet(0b1000),
+            accounts: SubjectSet(0b0010),
+        };
+        let notes = ItemNotes {
+            is_self_decided: true,
+            is_added_at_close: true,
+            access: Some((Timestamp(5), access)),
+        };
+
+        let held = format!("client/aws | group/{}", Uuid::nil());
+        let cells = ["self", "true", &held, "administrators", "client/wiki", "1970-01-01T00:00:00.005Z"];
+        assert_eq!(format_notes(&settings, &notes), cells);
+        assert_eq!(format_notes(&settings, &ItemNotes::default()), [""; 6]);
+
+        let end = concat!(
+            r#""decided_by_login","independence","added_at_close","access_at_close","eligible_at_close","#,
+            "\"accounts_at_close\",\"access_checked_at\"\r\n",
+        );
+        assert!(format_head(true, true).ends_with(end));
     }
 }

@@ -120,7 +120,7 @@ impl App {
         }
 
         let plan = move || {
-            let digest = || evidence::compute_digest(&rows, account, id);
+            let digest = || evidence::compute_digest(&rows, account, &review);
             access_review::plan_steps(&rows, account, &review, now, &digest)
         };
         agenda.steps = self.scans.run(account, plan).await??.into();

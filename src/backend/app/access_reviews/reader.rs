@@ -16,8 +16,8 @@ use crate::app::named_principal::NamedPrincipal;
 use crate::app::scans::Scans;
 use crate::app::{App, Caller, Failure};
 use crate::domain::access_review::{
-    self, AccessReview, ItemCounts, ItemState, REMOVING_PERMISSIONS, ReviewId, ReviewItem, ReviewItemId,
-    ReviewSection, Reviewer,
+    self, AccessReview, ItemCounts, ItemNotes, ItemState, REMOVING_PERMISSIONS, ReviewId, ReviewItem,
+    ReviewItemId, ReviewSection, ReviewSubject, Reviewer,
 };
 use crate::domain::authority::{self, permission};
 use crate::domain::user::deleted_logins;
@@ -60,6 +60,20 @@ pub struct ShownItem {
     pub decider: Option<NamedPrincipal>,
     /// Whether the caller can decide it now.
     pub can_decide: bool,
+    pub is_self_decided: bool,
+    pub is_added_at_close: bool,
+    /// Only for an auditor, because it is also about grants that other people review.
+    pub at_close: Option<AccessAtClose>,
+}
+
+/// The subjects of the review that the holder of an item had when it closed, by any grant.
+#[derive(Clone, Debug)]
+pub struct AccessAtClose {
+    pub checked_at: Timestamp,
+    pub held: Vec<ReviewSubject>,
+    pub eligible: Vec<ReviewSubject>,
+    /// The applications that no longer admitted the holder, and had not confirmed the deactivation.
+    pub accounts: Vec<ReviewSubject>,
 }
 
 impl ReviewReader {
@@ -245,6 +259,7 @@ impl ReviewReader {
 
             let is_mine = reviewer.may_decide(&section.reviewed, id.holder)?;
             if is_mine || self.is_auditor {
+                let notes = access_review::read_notes(rows, account, review.id, id)?;
                 shown.push(ShownItem {
                     id,
                     section: Arc::clone(section),
@@ -252,11 +267,26 @@ impl ReviewReader {
                     grantor: name(item.granted_by.as_ref().and_then(|by| by.principal))?,
                     decider: name(item.verdict.as_ref().and_then(|verdict| verdict.by))?,
                     can_decide: is_mine && item.state == ItemState::Open && review.is_open(self.now),
+                    is_self_decided: notes.is_self_decided,
+                    is_added_at_close: notes.is_added_at_close,
+                    at_close: AccessAtClose::of(review, &notes).filter(|_| self.is_auditor),
                     item,
                 });
             }
         }
         Ok(shown)
+    }
+}
+
+impl AccessAtClose {
+    fn of(review: &AccessReview, notes: &ItemNotes) -> Option<Self> {
+        let (checked_at, access) = notes.access?;
+        Some(Self {
+            checked_at,
+            held: review.settings.select_subjects(access.held),
+            eligible: review.settings.select_subjects(access.eligible),
+            accounts: review.settings.select_subjects(access.accounts),
+        })
     }
 }
 

@@ -10,7 +10,7 @@ use conclave_import::export::spreadsheet;
 use tokio::sync::mpsc;
 
 use super::visibility::Visibility;
-use super::{AccessReader, GrantedBy, Holding, Path, Profile, Step};
+use super::{AccessReader, GrantedBy, Holding, ListedMachine, Path, Profile, Step};
 use crate::app::admit::reads::LongRead;
 use crate::app::backups::Outgoing;
 use crate::app::download::TextParts;
@@ -26,6 +26,8 @@ use crate::domain::{Noun, Origin, Rejection, Resource, Timestamp, UserId, end_da
 pub enum Report {
     /// The users of an audience who match the filter.
     Users { audience: Audience, filter: Box<Wanted>, columns: AttributeColumns },
+    /// All administrators, with the service accounts and SCIM clients. The last column says which kind a row is about.
+    Administrators(AttributeColumns),
     /// Everything that one user has.
     User(UserId),
 }
@@ -71,6 +73,7 @@ impl App {
         // Later, an error can only break the connection.
         match &report {
             Report::Users { audience, .. } => reader.check_audience(audience).map(drop)?,
+            Report::Administrators(_) => reader.authorize_machines()?,
             Report::User(id) => reader.find_user(*id)?.map(drop).ok_or(Rejection::NotFound(Noun::User))?,
         }
 
@@ -113,6 +116,7 @@ impl Report {
         let audience = match self {
             Self::User(id) => return Resource::User(*id).to_string(),
             Self::Users { audience, .. } => audience,
+            Self::Administrators(_) => &Audience::Administrators,
         };
         match audience {
             Audience::Of(Entitlement::Application(id)) => Resource::Client(id.clone()).to_string(),
@@ -129,6 +133,7 @@ impl AccessReader {
     fn write_report(&self, report: &Report, mut file: TextParts) -> io::Result<()> {
         let titles = match report {
             Report::Users { columns, .. } => columns.titles(),
+            Report::Administrators(columns) => [columns.titles(), vec!["principal_type".to_owned()]].concat(),
             Report::User(_) => Vec::new(),
         };
         file.push(spreadsheet::BEGINNING)?;
@@ -137,7 +142,16 @@ impl AccessReader {
 
         match report {
             Report::Users { audience, filter, columns } => {
-                self.write_users(audience, filter, columns, &mut file)?;
+                self.write_users((audience, filter), columns, None, &mut file)?;
+            }
+            Report::Administrators(columns) => {
+                self.write_users(
+                    (&Audience::Administrators, &Wanted::default()),
+                    columns,
+                    Some("user"),
+                    &mut file,
+                )?;
+                self.write_machines(columns, &mut file)?;
             }
             Report::User(id) => self.write_user_access(*id, &mut file)?,
         }
@@ -146,9 +160,9 @@ impl AccessReader {
 
     fn write_users(
         &self,
-        audience: &Audience,
-        filter: &Wanted,
+        (audience, filter): (&Audience, &Wanted),
         columns: &AttributeColumns,
+        last_cell: Option<&str>,
         file: &mut TextParts,
     ) -> io::Result<()> {
         let Some(roster) = self.open_roster(audience).map_err(io::Error::other)? else { return Ok(()) };
@@ -162,7 +176,9 @@ impl AccessReader {
             for user in &page.users {
                 let id = user.profile.user.id;
                 let end = self.read_end_date(id).map_err(io::Error::other)?;
-                let cells = columns.read_cells(self.rows(), self.account(), id).map_err(io::Error::other)?;
+                let mut cells =
+                    columns.read_cells(self.rows(), self.account(), id).map_err(io::Error::other)?;
+                cells.extend(last_cell.map(str::to_owned));
                 let mut write = |path: &Path| {
                     file.push(&format_row(&user.profile, end, user.last_used, path, None, &cells))
                 };
@@ -182,6 +198,25 @@ impl AccessReader {
                 return Ok(());
             }
         }
+    }
+
+    fn write_machines(&self, columns: &AttributeColumns, file: &mut TextParts) -> io::Result<()> {
+        for id in self.list_machine_ids().map_err(io::Error::other)? {
+            let mut steps_left = STEPS_AT_ONCE;
+            let Some(machine) = self.describe_machine(id, &mut steps_left).map_err(io::Error::other)? else {
+                continue;
+            };
+
+            let mut write =
+                |path: &Path| file.push(&format_machine_row(&machine, path, columns.names().len()));
+            if machine.are_paths_cut {
+                let tracer = Tracer::of_service(self.rows(), self.account(), id).map_err(io::Error::other)?;
+                self.write_paths(&tracer, &PathGoal::Audience(Audience::Administrators), &mut write)?;
+            } else {
+                machine.paths.iter().try_for_each(write)?;
+            }
+        }
+        Ok(())
     }
 
     fn write_user_access(&self, id: UserId, file: &mut TextParts) -> io::Result<()> {
@@ -274,6 +309,27 @@ fn format_row(
         or_empty(last_used.map(format_day)),
     ];
     spreadsheet::line(cells.iter().chain(attributes).map(String::as_str))
+}
+
+fn format_machine_row(machine: &ListedMachine, path: &Path, attributes: usize) -> String {
+    let item = path.steps.last().map(|step| &step.to);
+    let latest = path.latest_step();
+
+    let cells = COLUMNS.map(|column| match column {
+        "user_id" => machine.id.to_string(),
+        "username" => machine.name.clone(),
+        "status" => machine.status_name().to_owned(),
+        "type" => or_empty(item.map(|item| item.kind.name())),
+        "name" => or_empty(item.and_then(|item| item.name.as_ref())),
+        "expires_at" => or_empty(path.steps.iter().filter_map(|step| step.expires_at).min().map(format_time)),
+        "path" => path.to_string(),
+        "last_granted_by" => format_grantor(latest.and_then(|step| step.granted_by.as_ref())),
+        "last_granted_at" => format_grant_time(latest.and_then(|step| step.granted_at)),
+        "grants" => path.steps.iter().map(format_grant).collect::<Vec<_>>().join(" | "),
+        _ => String::new(),
+    });
+    let further = std::iter::repeat_n("", attributes).chain([machine.kind.name()]);
+    spreadsheet::line(cells.iter().map(String::as_str).chain(further))
 }
 
 /// `Platform: Ben Novak [ben.novak], 2026-03-02T09:14:07.000Z`.

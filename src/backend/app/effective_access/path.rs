@@ -45,6 +45,8 @@ pub enum Kind {
     Root,
     /// Being an operator of the cluster.
     Operator,
+    /// Being a SCIM client.
+    ScimClient,
 }
 
 /// Who granted a step, and by which means. As text: `Maya Lindqvist (import)` or `Entra (SCIM)`.
@@ -129,6 +131,7 @@ impl Display for Item {
             (Kind::Role, None) => f.write_str("a role"),
             (Kind::Root, _) => f.write_str("root user"),
             (Kind::Operator, _) => f.write_str("cluster operator"),
+            (Kind::ScimClient, _) => f.write_str("SCIM client"),
         }
     }
 }
@@ -141,6 +144,7 @@ impl Kind {
             Self::Role => "role",
             Self::Root => "root",
             Self::Operator => "operator",
+            Self::ScimClient => "scim_client",
         }
     }
 }

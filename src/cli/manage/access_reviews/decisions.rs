@@ -170,8 +170,12 @@ fn describe_preview(selected: &[Value], outcome: &Value) -> String {
 
 fn describe_pending(outcome: &Value) -> Option<String> {
     let pending = count_state(outcome, "removal_pending");
-    let members = counted(pending, "member");
-    (pending > 0).then(|| format!("{members} will stay until removed in the directory or identity provider."))
+    let grants = counted(pending, "grant");
+    (pending > 0).then(|| {
+        format!(
+            "{grants} will stay until removed in the directory, identity provider or configuration files."
+        )
+    })
 }
 
 fn count_state(outcome: &Value, state: &str) -> u64 {

@@ -75,8 +75,10 @@ pub(super) fn confirm(context: &mut Context<'_>, principal: Principal) -> Result
         }
         Principal::Service(service) => {
             let by = origin::of_caller(context)?;
+            let confirmers = origin::trusted::list_confirmers(context)?;
             for machine in LinkedClients::read(context.rows, context.account)?.machines_of(service) {
                 machine.replace_authors(context, &by)?;
+                machine.retain_key_authors(context, &confirmers)?;
             }
         }
         Principal::Subject(_) => {}

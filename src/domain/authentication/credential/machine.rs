@@ -3,6 +3,9 @@
 //!
 //! Unlike those of a [user](super::origin), each has its own authors, so that a promotion revokes no more than it must. A credential
 //! without an entry is from an earlier release, and its author is unknown.
+//!
+//! A second table has all authors, including the holders of `*`. Only the rule of [independence](crate::governance::independence)
+//! reads it.
 
 mod changes;
 
@@ -16,7 +19,8 @@ use super::redirects;
 use crate::openid::client::{self, ClientId, ClientKeys};
 use crate::openid::federated::{self, FederatedCredentialId};
 use crate::openid::secret::{self, ClientSecretId};
-use crate::rows::tables;
+use crate::rows::Table;
+use crate::rows::tables::{self, KEY_AUTHORS, MACHINE_AUTHORS};
 use crate::{
     AccountId, ApiKeyId, Context, Principal, Read, Rejection, ServiceId, Timestamp, live_keys, service,
 };
@@ -78,6 +82,11 @@ impl MachineAuthors {
         of_tokens: AuthorSet { principals: BTreeSet::new(), has_unknown: false },
         tokens_until: Timestamp(0),
     };
+
+    fn without_unnamed(mut self) -> Self {
+        self.by_credential.retain(|_, set| !set.principals.is_empty());
+        self
+    }
 }
 
 impl Machine {
@@ -102,7 +111,17 @@ impl Machine {
         account: AccountId,
         now: Timestamp,
     ) -> Result<MachineAuthors, Rejection> {
-        let mut stored = self.read_stored(rows, account, now)?;
+        self.read_authors_in(&MACHINE_AUTHORS, rows, account, now)
+    }
+
+    fn read_authors_in(
+        &self,
+        table: &Table<MachineAuthors>,
+        rows: &dyn Read,
+        account: AccountId,
+        now: Timestamp,
+    ) -> Result<MachineAuthors, Rejection> {
+        let mut stored = self.read_stored(table, rows, account, now)?;
         let mut by_credential = BTreeMap::new();
         for credential in self.list_credentials(rows, account, now)? {
             by_credential
@@ -116,8 +135,37 @@ impl Machine {
         let credentials = self.list_credentials(context.rows, context.account, context.at)?;
         let by_credential = credentials.into_iter().map(|credential| (credential, by.clone())).collect();
 
-        let stored = self.read_stored(context.rows, context.account, context.at)?;
-        self.store(context, &MachineAuthors { by_credential, ..stored })
+        let stored = self.read_stored(&MACHINE_AUTHORS, context.rows, context.account, context.at)?;
+        self.store(&MACHINE_AUTHORS, context, &MachineAuthors { by_credential, ..stored })
+    }
+
+    /// Keeps only those who confirm the credentials: nobody can vouch for their own independence.
+    pub(super) fn retain_key_authors(
+        &self,
+        context: &mut Context<'_>,
+        confirmers: &BTreeSet<Principal>,
+    ) -> Result<(), Rejection> {
+        let mut stored = self.read_stored(&KEY_AUTHORS, context.rows, context.account, context.at)?;
+        for set in stored.by_credential.values_mut() {
+            set.principals.retain(|author| confirmers.contains(author));
+        }
+        self.store(&KEY_AUTHORS, context, &stored.without_unnamed())
+    }
+
+    /// All who have set one of its credentials, whatever their rights.
+    fn list_key_authors(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+        now: Timestamp,
+    ) -> Result<BTreeSet<Principal>, Rejection> {
+        let authors = self.read_authors_in(&KEY_AUTHORS, rows, account, now)?;
+        Ok(authors
+            .by_credential
+            .into_values()
+            .chain([authors.of_tokens])
+            .flat_map(|set| set.principals)
+            .collect())
     }
 
     /// Revokes these credentials, and ends all sessions of the service account.
@@ -152,7 +200,7 @@ impl Machine {
         }
 
         let by_credential = self.read_authors(context.rows, context.account, context.at)?.by_credential;
-        self.store(context, &MachineAuthors { by_credential, ..MachineAuthors::NONE })
+        self.store(&MACHINE_AUTHORS, context, &MachineAuthors { by_credential, ..MachineAuthors::NONE })
     }
 
     /// An expired secret counts, because its tokens outlive it. Those of an API key do not.
@@ -191,22 +239,26 @@ impl Machine {
     /// It may name credentials that have expired, or that a restore has dropped.
     fn read_stored(
         &self,
+        table: &Table<MachineAuthors>,
         rows: &dyn Read,
         account: AccountId,
         now: Timestamp,
     ) -> Result<MachineAuthors, Rejection> {
-        let mut stored = tables::MACHINE_AUTHORS
-            .get(rows, account, &self.key())?
-            .map_or(MachineAuthors::NONE, |row| row.value);
+        let mut stored = table.get(rows, account, &self.key())?.map_or(MachineAuthors::NONE, |row| row.value);
         if stored.tokens_until <= now {
             stored.of_tokens = AuthorSet::default();
         }
         Ok(stored)
     }
 
-    fn store(&self, context: &mut Context<'_>, authors: &MachineAuthors) -> Result<(), Rejection> {
+    fn store(
+        &self,
+        table: &Table<MachineAuthors>,
+        context: &mut Context<'_>,
+        authors: &MachineAuthors,
+    ) -> Result<(), Rejection> {
         let is_needed = !authors.by_credential.is_empty() || !authors.of_tokens.is_empty();
-        tables::MACHINE_AUTHORS.set(context.rows, context.account, &self.key(), is_needed.then_some(authors))
+        table.set(context.rows, context.account, &self.key(), is_needed.then_some(authors))
     }
 
     /// The service account comes first, so that one scan finds its clients.
@@ -255,11 +307,26 @@ pub(crate) fn list_client_authors(
     now: Timestamp,
 ) -> Result<BTreeSet<Principal>, Rejection> {
     let service = client::find(rows, account, id)?.and_then(|row| row.value.acts_as);
-    let authors = Machine::Client(id.clone(), service).read_authors(rows, account, now)?;
+    let machine = Machine::Client(id.clone(), service);
+    let authors = machine.read_authors(rows, account, now)?;
     let targets = redirects::read_authors(rows, account, id)?;
 
     let sets = authors.by_credential.into_values().chain(targets.into_values()).chain([authors.of_tokens]);
-    Ok(sets.flat_map(|set| set.principals).collect())
+    Ok(sets.flat_map(|set| set.principals).chain(machine.list_key_authors(rows, account, now)?).collect())
+}
+
+/// All who have set a credential that signs in as the service account, whatever their rights.
+pub(super) fn list_key_authors(
+    rows: &dyn Read,
+    account: AccountId,
+    service: ServiceId,
+    now: Timestamp,
+) -> Result<BTreeSet<Principal>, Rejection> {
+    let mut all = BTreeSet::new();
+    for machine in list_recorded_in(&KEY_AUTHORS, rows, account, service)? {
+        all.extend(machine.list_key_authors(rows, account, now)?);
+    }
+    Ok(all)
 }
 
 /// The machines of a service account that have recorded authors.
@@ -268,9 +335,18 @@ pub(super) fn list_recorded(
     account: AccountId,
     service: ServiceId,
 ) -> Result<Vec<Machine>, Rejection> {
+    list_recorded_in(&MACHINE_AUTHORS, rows, account, service)
+}
+
+fn list_recorded_in(
+    table: &Table<MachineAuthors>,
+    rows: &dyn Read,
+    account: AccountId,
+    service: ServiceId,
+) -> Result<Vec<Machine>, Rejection> {
     let prefix = Principal::Service(service).key();
     let mut machines = Vec::new();
-    for (key, _) in tables::MACHINE_AUTHORS.scan(rows, account, &prefix, None, usize::MAX)? {
+    for (key, _) in table.scan(rows, account, &prefix, None, usize::MAX)? {
         machines.push(match key.get(prefix.len()..) {
             None | Some([]) => Machine::Service(service),
             Some(client) => Machine::Client(client_in(client)?, Some(service)),

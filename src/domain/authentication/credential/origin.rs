@@ -9,11 +9,12 @@
 //! # Why the authors of an author count too
 //! They may have signed in as that author.
 //!
-//! A holder of `*` is not among them: only operator rights are beyond theirs, see `non_operators`. Nor is the author of a credential
+//! A holder of `*` is not among them: only operator rights are beyond theirs, see `non_operators` and [`trusted`]. Nor is the author of a credential
 //! from before [`level::GUARDS`].
 
 pub(crate) mod non_operators;
 pub(crate) mod sources;
+pub(crate) mod trusted;
 
 use std::collections::BTreeSet;
 
@@ -151,6 +152,7 @@ pub(crate) fn record_authors(
                 let author = if let Some(author) = known { author } else { classify_caller(context)? };
                 known = Some(author);
                 record(context, user, author, chosen)?;
+                trusted::record(context, user, (principal, author), chosen)?;
             }
             _ if chosen != Chosen::Address => {}
             // An author may be in the user's session.
@@ -186,6 +188,7 @@ pub(crate) fn record_inviter(
     let limit = author::limit_of(context.rows, context.account, link)?;
     let classified = classify_author(context, *author, limit.as_ref())?;
     record(context, user, classified, chosen)?;
+    trusted::record(context, user, (*author, classified), chosen)?;
 
     for principal in
         author::list_former_co_authors(context.rows, context.account, (link, author), context.at)?
@@ -239,6 +242,18 @@ pub(crate) fn of_caller(context: &Context<'_>) -> Result<AuthorSet, Rejection> {
     Ok(authors)
 }
 
+/// The principal, and for a service account all who have set one of its credentials, whatever their rights.
+pub(super) fn with_key_holders(context: &Context<'_>, principal: Principal) -> Result<AuthorSet, Rejection> {
+    let mut all = AuthorSet::default();
+    all.add(principal);
+    if let Principal::Service(service) = principal {
+        for author in machine::list_key_authors(context.rows, context.account, service, context.at)? {
+            all.add(author);
+        }
+    }
+    Ok(all)
+}
+
 /// Those who may be able to sign in as the principal.
 pub(super) fn behind(
     rows: &dyn Read,
@@ -269,6 +284,7 @@ pub(crate) fn list_able_to_sign_in(
 }
 
 /// The principal, and whoever is known to have set one of its credentials, or one of the application that has the session.
+/// Holders of `*` count only for machine credentials.
 pub(crate) fn list_behind(
     rows: &dyn Read,
     account: AccountId,
@@ -278,6 +294,9 @@ pub(crate) fn list_behind(
 ) -> Result<BTreeSet<Principal>, Rejection> {
     let mut all = list_able_to_sign_in(rows, account, principal, now)?.principals;
     all.insert(principal);
+    if let Principal::Service(service) = principal {
+        all.extend(machine::list_key_authors(rows, account, service, now)?);
+    }
 
     if let Some(id) = session
         && let Some(own) = openid::session::find(rows, account, id)?
@@ -290,6 +309,7 @@ pub(crate) fn list_behind(
 /// Replaces the authors of the user's credentials by the caller, and whoever may have signed in as the caller.
 pub(super) fn confirm(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     non_operators::confirm(context, user)?;
+    trusted::confirm(context, user)?;
 
     let Some(authors) = authors_of(context.rows, context.account, user)? else { return Ok(()) };
     let by = of_caller(context)?;
@@ -401,6 +421,7 @@ pub(super) fn distrust_linked_identities(
 /// Call this after an email has reset the password. The authors stay while they may have another way in.
 pub(crate) fn forget_after_reset(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     non_operators::forget_if_locked_out(context, user)?;
+    trusted::forget(context, user)?;
 
     let (rows, account) = (&*context.rows, context.account);
     let Some(authors) = authors_of(rows, account, user)? else { return Ok(()) };
@@ -436,6 +457,7 @@ pub(super) fn forget_authors(context: &mut Context<'_>, user: UserId) -> Result<
 pub(crate) fn forget_user(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     tables::REPAIR_STEP.set(context.rows, context.account, user.uuid().as_bytes(), None)?;
     non_operators::forget(context, user)?;
+    trusted::forget(context, user)?;
     forget_authors(context, user)
 }
 

@@ -82,6 +82,7 @@ pub(crate) fn recover(
         origin::non_operators::forget(context, id)?;
     }
     origin::non_operators::forget_if_locked_out(context, id)?;
+    origin::trusted::forget(context, id)?;
 
     let keeps_chosen_address = email.is_none()
         && origin::authors_of(context.rows, context.account, id)?

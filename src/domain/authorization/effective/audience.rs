@@ -16,7 +16,8 @@ use crate::openid::client::ClientId;
 use crate::rows::void::Visible;
 use crate::rows::{check_available, joined, tables};
 use crate::{
-    AccountId, GroupId, Principal, Read, Rejection, RoleName, UserId, account, binding, operator, role,
+    AccountId, GroupId, Principal, Read, Rejection, RoleName, ServiceId, UserId, account, binding, operator,
+    role,
 };
 
 /// Something that a user can have.
@@ -89,6 +90,25 @@ pub fn count_users(
         after = page.last().copied();
     }
     Ok(count)
+}
+
+/// The service accounts with an administrative role, ordered by ID. They cannot activate anything.
+pub fn list_administrative_services(
+    rows: &dyn Read,
+    account: AccountId,
+) -> Result<BTreeSet<ServiceId>, Rejection> {
+    let roster = Roster::of(rows, account, &Audience::Administrators)?;
+    let visible = Visible::of(rows, account, tables::GROUP_MEMBER.tag());
+    let rows = visible.as_ref().map_or(rows, |visible| visible);
+
+    let mut services = BTreeSet::new();
+    for (_, list) in roster.lists.iter().filter_map(|users| users.split_last()) {
+        rows.scan(&[list, &[Principal::SERVICE_TAG]].concat(), None, &mut |key, _| {
+            services.extend(key.last_chunk().map(|id| ServiceId::new(Uuid::from_bytes(*id))));
+            ControlFlow::Continue(())
+        });
+    }
+    Ok(services)
 }
 
 impl<'r> Roster<'r> {

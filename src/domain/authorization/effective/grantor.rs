@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::access_review::kept_out;
+use crate::access_review::{kept_out, rejected};
 use crate::authority::Caller;
 use crate::binding::BindingKey;
 use crate::end_date::Expiring;
@@ -260,6 +260,7 @@ pub(crate) fn record(context: &mut Context<'_>, edges: &Edges, by: &Grantor) -> 
             tables::GRANTED.put(context.rows, context.account, key, &granted)?;
         }
     }
+    rejected::note_edges(context, &edges.added, &edges.removed)?;
     kept_out::forget(context, &edges.added)
 }
 

@@ -18,8 +18,8 @@ use crate::group::nested::Reached;
 use crate::openid::access::{self, Access, Match};
 use crate::openid::client::ClientId;
 use crate::{
-    AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId, end_date, membership,
-    operator, role, user,
+    AccountId, GroupId, Principal, Read, Rejection, RoleName, ServiceId, Timestamp, UserId, end_date,
+    membership, operator, role, user,
 };
 
 /// One grant: the user, or what the step before leads to, has `to`.
@@ -49,11 +49,11 @@ pub enum PathGoal {
     Bindings(Vec<BindingKey>),
 }
 
-/// Finds the paths of one user, who must exist.
+/// Finds the paths of one user or service account, which must exist.
 pub struct Tracer<'r> {
     pub(super) rows: &'r dyn Read,
     pub(super) account: AccountId,
-    pub(super) user: UserId,
+    principal: Principal,
     graph: GroupGraph,
     /// Those on `*` of the roles that were traced. Many applications name the same roles.
     bindings: RefCell<BTreeMap<RoleName, Vec<BindingKey>>>,
@@ -96,22 +96,26 @@ pub fn paths_to(
 
 impl<'r> Tracer<'r> {
     pub fn new(rows: &'r dyn Read, account: AccountId, user: UserId) -> Result<Self, Rejection> {
-        Self::read(rows, account, user, Activatable::default())
+        Self::read(rows, account, Principal::User(user), Activatable::default())
+    }
+
+    pub fn of_service(rows: &'r dyn Read, account: AccountId, service: ServiceId) -> Result<Self, Rejection> {
+        Self::read(rows, account, Principal::Service(service), Activatable::default())
     }
 
     /// Also finds the paths through groups that the user may activate.
     pub fn with_eligible(rows: &'r dyn Read, account: AccountId, user: UserId) -> Result<Self, Rejection> {
-        Self::read(rows, account, user, Activatable::read(rows, account, user)?)
+        Self::read(rows, account, Principal::User(user), Activatable::read(rows, account, user)?)
     }
 
     fn read(
         rows: &'r dyn Read,
         account: AccountId,
-        user: UserId,
+        principal: Principal,
         activatable: Activatable,
     ) -> Result<Self, Rejection> {
-        let graph = GroupGraph::read(rows, account, &Principal::User(user), activatable)?;
-        Ok(Self { rows, account, user, graph, bindings: RefCell::default() })
+        let graph = GroupGraph::read(rows, account, &principal, activatable)?;
+        Ok(Self { rows, account, principal, graph, bindings: RefCell::default() })
     }
 
     /// All paths, for an audience the shortest first. `None` if they have more steps than are left.
@@ -182,8 +186,8 @@ impl<'r> Tracer<'r> {
         matches!(goal, PathGoal::Audience(Audience::Of(Entitlement::Group(group))) if self.graph.own.contains(group))
     }
 
-    const fn principal(&self) -> Principal {
-        Principal::User(self.user)
+    pub(super) const fn principal(&self) -> Principal {
+        self.principal
     }
 
     fn visit_endings(&self, goal: &PathGoal, visit: VisitEnding<'_>) -> Result<bool, Rejection> {
@@ -215,7 +219,9 @@ impl<'r> Tracer<'r> {
             let read_last = || self.read_step(&Edge::Rule(client, entry), &application);
             match entry {
                 Match::Everyone => visit(None, &[read_last()?])?,
-                Match::User(user) if *user == self.user => visit(None, &[read_last()?])?,
+                Match::User(user) if Principal::User(*user) == self.principal => {
+                    visit(None, &[read_last()?])?;
+                }
                 Match::Group(group) if self.graph.reached.contains(*group) => {
                     visit(Some(*group), &[read_last()?])?;
                 }
@@ -274,18 +280,20 @@ impl<'r> Tracer<'r> {
     }
 
     fn trace_root(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
-        let root = user::find(self.rows, self.account, self.user)?.filter(|row| row.value.is_root);
+        let Principal::User(id) = self.principal else { return Ok(()) };
+        let root = user::find(self.rows, self.account, id)?.filter(|row| row.value.is_root);
         root.map_or(Ok(()), |row| {
             visit(None, &single_step(Entitlement::Root, Some(row.value.created_at), None))
         })
     }
 
     fn trace_operator(&self, visit: VisitEnding<'_>) -> Result<(), Interruption> {
+        let Principal::User(user) = self.principal else { return Ok(()) };
         if operator::rights(self.rows, self.account, &self.principal())?.is_none() {
             return Ok(());
         }
 
-        let (at, by) = operator::find_grant(self.rows, self.user)?.map(|grant| (grant.at, grant.by)).unzip();
+        let (at, by) = operator::find_grant(self.rows, user)?.map(|grant| (grant.at, grant.by)).unzip();
         visit(None, &single_step(Entitlement::Operator, at, by))
     }
 

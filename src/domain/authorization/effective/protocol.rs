@@ -4,7 +4,7 @@ use super::Tracer;
 use crate::openid::access::{self, Access};
 use crate::openid::client::{self, Client};
 use crate::openid::{keycloak, proxy};
-use crate::{AccountId, Read, Rejection, ldap, provisioning, saml};
+use crate::{AccountId, Principal, Read, Rejection, ldap, provisioning, saml};
 
 /// How users reach an application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,13 +55,14 @@ pub(super) fn list_reached(
 
 /// The applications to which a path of the user leads, ordered by name.
 pub(super) fn list_applications(tracer: &Tracer<'_>) -> Result<Vec<(Client, Vec<Protocol>)>, Rejection> {
-    let Tracer { rows, account, user, .. } = *tracer;
+    let Tracer { rows, account, .. } = *tracer;
     let roles = tracer.list_roles()?;
 
     let mut applications = Vec::new();
     for (client, protocols) in list_reached(rows, account)? {
         let rule = access::of(rows, account, &client.id)?.unwrap_or_else(Access::open);
-        if rule.everyone || rule.users.contains(&user) || rule.names_any(tracer.reached(), &roles) {
+        let is_named = matches!(tracer.principal(), Principal::User(user) if rule.users.contains(&user));
+        if rule.everyone || is_named || rule.names_any(tracer.reached(), &roles) {
             applications.push((client, protocols));
         }
     }

@@ -10,7 +10,7 @@ use crate::binding::{self, Binding, BindingKey, Filter, Grantee, Target};
 use crate::openid::access;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::Client;
-use crate::{AccountId, GroupId, Principal, Read, Rejection, RoleName, Timestamp, UserId};
+use crate::{AccountId, GroupId, Read, Rejection, RoleName, Timestamp, UserId};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserAccess {
@@ -73,7 +73,7 @@ pub fn access_of(
 
 /// Like [`access_of`], without any paths.
 pub fn list_holdings(tracer: &Tracer<'_>, now: Timestamp) -> Result<UserAccess, Rejection> {
-    let Tracer { rows, account, user, .. } = *tracer;
+    let Tracer { rows, account, .. } = *tracer;
 
     let mut applications = Vec::new();
     for (client, protocols) in list_applications(tracer)? {
@@ -83,7 +83,7 @@ pub fn list_holdings(tracer: &Tracer<'_>, now: Timestamp) -> Result<UserAccess, 
 
     let groups = tracer.groups().map(|group| GroupAccess { group, paths: Vec::new() }).collect();
 
-    let own = Grantee::Principal(Principal::User(user));
+    let own = Grantee::Principal(tracer.principal());
     let grants = list_grants(rows, account, own, tracer.reached().clone(), MAX_LISTED_BINDINGS + 1)?;
     let is_cut = grants.len() > MAX_LISTED_BINDINGS;
     let bindings = grants.into_iter().take(MAX_LISTED_BINDINGS).map(|grant| grant.binding);
@@ -103,8 +103,8 @@ pub fn list_role_pages(
     now: Timestamp,
     page_size: usize,
 ) -> impl Iterator<Item = Result<Vec<RoleAccess>, Rejection>> {
-    let Tracer { rows, account, user, .. } = *tracer;
-    let grantees = once(Grantee::Principal(Principal::User(user))).chain(tracer.groups().map(Grantee::Group));
+    let Tracer { rows, account, .. } = *tracer;
+    let grantees = once(Grantee::Principal(tracer.principal())).chain(tracer.groups().map(Grantee::Group));
 
     let pages = grantees.map(Filter::of_grantee).flat_map(move |filter| {
         let first = binding::list(rows, account, &filter, None, page_size);

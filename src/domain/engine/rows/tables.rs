@@ -58,6 +58,7 @@ use crate::level::ACCESS_REVIEWS;
 use crate::level::ALERTS;
 use crate::level::CONTACT_URLS;
 use crate::level::EARLIER_DEFAULTS;
+use crate::level::INDEPENDENCE;
 use crate::level::KEYCLOAK_MAPPERS;
 use crate::level::PARALLEL_REFRESHES;
 use crate::level::PROVISIONING;
@@ -597,7 +598,7 @@ tables! {
     /// By id with all bits inverted, so that the newest comes first.
     ACCESS_REVIEW: AccessReview = 0x3e, since ACCESS_REVIEWS, restore KeepCurrent, times shift, exempt always;
     /// By the keys in `access_review/store.rs`. Its times are hashed evidence, and must not move.
-    ACCESS_REVIEW_PART: ReviewPart = 0x3f, since ACCESS_REVIEWS, restore KeepCurrent, times none, exempt always;
+    ACCESS_REVIEW_PART: ReviewPart = 0x3f, since ACCESS_REVIEWS, restore KeepCurrent, times none, check is_review_part, exempt always;
     /// By role.
     ROLE_MANAGES: Manages = 0xc5, since DELEGATION, restore FromBackup, times none;
     STRICT_DELEGATION: bool = 0xc6, since DELEGATION, restore FromBackup, times none;
@@ -706,6 +707,12 @@ tables! {
     /// By user id.
     UNCONFIRMED_MFA: () = 0x107, since STRICT_MFA, restore KeepCurrent, times none;
     RETENTION_CHANGE: RetentionChange = 0x108, since RETENTION_DELAY, restore KeepCurrent, times shift;
+    /// By user id: the holders of `*` who have set a password or a factor.
+    TRUSTED_AUTHORS: AuthorSet = 0x110, since INDEPENDENCE, restore FromBackup, times none;
+    /// Like `MACHINE_AUTHORS`, but with the holders of `*`.
+    KEY_AUTHORS: MachineAuthors = 0x111, since INDEPENDENCE, restore FromBackup, times shift;
+    /// By request id.
+    SELF_DECIDED_REQUEST: () = 0x112, since INDEPENDENCE, restore KeepCurrent, times none;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;

@@ -1,5 +1,6 @@
 //! Approves, denies and cancels requests.
 
+use super::approver::{self, RequestMatter};
 use super::store::{self, OpenIndex};
 use super::{
     AccessRequest, RequestGrant, RequestRef, RequestSettings, RequestState, activation, is_eligible,
@@ -7,14 +8,12 @@ use super::{
 };
 use crate::apply::perform_authorized;
 use crate::authority::Caller;
-use crate::credential::origin::list_behind;
 use crate::effective::grantor::{self, Edge};
 use crate::effective::{Grantor, Source};
 use crate::end_date::{self, EndDateCommand};
+use crate::governance::independence::{Decider, Independence, Tie};
 use crate::mail::outbox::{self, Notice};
-use crate::{
-    AccountId, Action, Context, Lifetime, Noun, Principal, Read, Rejection, Reply, Timestamp, group, guard,
-};
+use crate::{Action, Context, Lifetime, Noun, Rejection, Reply, Timestamp, group, guard};
 
 pub(super) fn approve(
     context: &mut Context<'_>,
@@ -124,19 +123,6 @@ pub(super) fn record(context: &mut Context<'_>, request: AccessRequest) -> Resul
     store::update(context, AccessRequest { decided_by, decided_at, ..request })
 }
 
-/// Whether the request is for administrative rights, and the approver may be able to sign in as the requester. For other groups,
-/// a manager must be able to decide for those whom she has invited.
-pub(super) fn may_promote_self(
-    rows: &dyn Read,
-    account: AccountId,
-    approver: Principal,
-    of: &RequestRef,
-    now: Timestamp,
-) -> Result<bool, Rejection> {
-    Ok(list_behind(rows, account, of.member(), None, now)?.contains(&approver)
-        && !group::select_administrative(rows, account, [of.group])?.is_empty())
-}
-
 pub(super) fn own_request() -> Rejection {
     Rejection::Forbidden("another approver, because the request is your own".to_owned())
 }
@@ -162,24 +148,29 @@ fn take_pending(
 ) -> Result<AccessRequest, Rejection> {
     let comment = parse_text("comment", comment)?;
     let request = existing(context, of)?;
-    if let Caller::SignedIn { principal, session, .. } = *context.caller
-        && list_behind(context.rows, context.account, principal, Some(session), context.at)?
-            .contains(&of.member())
-    {
-        return Err(dependent_approver());
-    }
-    if let Caller::SignedIn { principal, .. } = *context.caller
-        && may_promote_self(context.rows, context.account, principal, of, context.at)?
-    {
-        let needed = "another approver, who has neither invited the requester nor set their credentials";
-        return Err(Rejection::Forbidden(needed.to_owned()));
-    }
+    check_independence(context, of)?;
     if request.state_at(context.at) != RequestState::Pending {
         return Err(Rejection::AlreadyDecided);
     }
 
     OpenIndex::Pending.remove(context, of)?;
     Ok(AccessRequest { comment, ..request })
+}
+
+fn check_independence(context: &mut Context<'_>, of: &RequestRef) -> Result<(), Rejection> {
+    let Caller::SignedIn { principal, session, .. } = *context.caller else { return Ok(()) };
+    let (rows, account) = (&*context.rows, context.account);
+    let decider = Decider::new(rows, account, (principal, Some(session)), context.at)?;
+
+    match decider.judge(&RequestMatter { rows, account, of })? {
+        Independence::Independent => Ok(()),
+        Independence::SelfDecided => approver::mark_self_decided(context, of.id),
+        Independence::Barred(Tie::SubjectBehindDecider) => Err(dependent_approver()),
+        Independence::Barred(Tie::DeciderBehindSubject) => {
+            let needed = "another approver, who has neither invited the requester nor set their credentials";
+            Err(Rejection::Forbidden(needed.to_owned()))
+        }
+    }
 }
 
 /// The command was authorized by the user and the group that it names.

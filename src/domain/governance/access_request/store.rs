@@ -141,6 +141,7 @@ pub(super) fn update(context: &mut Context<'_>, request: AccessRequest) -> Resul
 
 /// The request must be in no [`OpenIndex`].
 pub(super) fn delete(context: &mut Context<'_>, request: &AccessRequest) {
+    super::approver::forget(context, request.reference.id);
     for key in index_keys(request).into_iter().chain([number_key(None, request.number)]) {
         tables::ACCESS_REQUEST.delete(context.rows, context.account, &key);
     }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use super::approver::RequestMatter;
 use super::store::{self, OpenIndex};
 use super::{
     AccessRequest, DAY, MAX_PENDING, MAX_REQUESTS_A_DAY, RequestRef, RequestState, activation, decision,
     parse_text, settings, upkeep,
 };
-use crate::authority::{Me, is_allowed, permission};
-use crate::credential::origin;
+use crate::authority::permission;
+use crate::governance::independence::{Decider, Matter};
 use crate::mail::administrators;
 use crate::mail::outbox::{self, Notice};
 use crate::{Context, Lifetime, Principal, Rejection, Reply, UserId, delegation, group, mail};
@@ -110,13 +111,12 @@ fn select_approvers(
     users: BTreeSet<UserId>,
 ) -> Result<Vec<UserId>, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
+    let matter = RequestMatter { rows, account, of };
+
     let mut approvers = Vec::new();
     for user in users {
-        let principal = Principal::User(user);
-        if !origin::list_behind(rows, account, principal, None, context.at)?.contains(&of.member())
-            && !decision::may_promote_self(rows, account, principal, of, context.at)?
-            && is_allowed(Me::of(rows, account, &principal).and_then(|me| me.add_to_group(of.group)))?
-        {
+        let decider = Decider::new(rows, account, (Principal::User(user), None), context.at)?;
+        if !decider.judge(&matter)?.is_barred() && matter.is_within_rights_of(user)? {
             approvers.push(user);
         }
     }

@@ -1,13 +1,14 @@
 //! Reads requests for one caller: their own, those for groups to which they may add members, and all for an auditor.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use super::approver::RequestMatter;
 use super::store::{self, OpenIndex};
-use super::{AccessRequest, RequestRef, RequestState, decision};
+use super::{AccessRequest, RequestRef, RequestState};
 use crate::authority::{self, Caller, KnownRights};
-use crate::credential::origin;
+use crate::governance::independence::Decider;
 use crate::group::GroupCommand;
 use crate::{
     AccessRequestId, AccountId, Action, GroupId, Noun, Principal, Read, Rejection, TimeRange, Timestamp,
@@ -22,8 +23,7 @@ pub struct RequestViewer<'r> {
     principal: Principal,
     is_auditor: bool,
     now: Timestamp,
-    /// The caller decides no request of these.
-    behind: BTreeSet<Principal>,
+    decider: Decider<'r>,
     known: Rc<KnownRights>,
     approves: BTreeMap<GroupId, bool>,
 }
@@ -63,7 +63,7 @@ impl<'r> RequestViewer<'r> {
         let Caller::SignedIn { principal, session, .. } = caller else {
             return Err(Rejection::Unauthenticated);
         };
-        let behind = origin::list_behind(newest, account, principal, Some(session), now)?;
+        let decider = Decider::new(newest, account, (principal, Some(session)), now)?;
         Ok(Self {
             newest,
             account,
@@ -71,7 +71,7 @@ impl<'r> RequestViewer<'r> {
             principal,
             is_auditor,
             now,
-            behind,
+            decider,
             known: Rc::default(),
             approves: BTreeMap::new(),
         })
@@ -123,16 +123,10 @@ impl<'r> RequestViewer<'r> {
     }
 
     pub fn may_decide(&mut self, request: &AccessRequest) -> bool {
+        let matter = RequestMatter { rows: self.newest, account: self.account, of: &request.reference };
         request.state_at(self.now) == RequestState::Pending
-            && !self.behind.contains(&request.reference.member())
             && self.is_approver(&request.reference)
-            && decision::may_promote_self(
-                self.newest,
-                self.account,
-                self.principal,
-                &request.reference,
-                self.now,
-            ) == Ok(false)
+            && self.decider.judge(&matter).is_ok_and(|independence| !independence.is_barred())
     }
 
     fn may_see(&mut self, of: &RequestRef) -> bool {

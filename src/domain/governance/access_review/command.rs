@@ -40,6 +40,9 @@ impl Rule for AccessReviewCommand {
             // It writes its own record, which has the new ID.
             Self::Start(_) => Spec::new(level::ACCESS_REVIEWS, Callers::SignedIn).unaudited(),
             Self::Decide { .. } | Self::Close { .. } => Spec::new(level::ACCESS_REVIEWS, Callers::SignedIn),
+            Self::Advance { step: ReviewStep::Check(_), .. } => {
+                Spec::new(level::FINAL_ACCESS, Callers::System).unaudited()
+            }
             Self::Advance { .. } | Self::DeleteExpired => {
                 Spec::new(level::ACCESS_REVIEWS, Callers::System).unaudited()
             }
@@ -133,7 +136,7 @@ fn start(context: &mut Context<'_>, settings: &ReviewSettings) -> Result<Reply, 
     store::save(context.rows, context.account, &review)?;
     store::mark_active(context, review.id)?;
 
-    audit::append_beside(context, "access-review.create", review.id.target(), "")?;
+    audit::append_new_review(context, &review)?;
     Ok(Reply::Done)
 }
 

@@ -1,4 +1,4 @@
-//! Keeps and removes grants. Whoever may run the command that removes a grant decides about it, except its holder.
+//! Keeps and removes grants. Whoever may run the command that removes a grant decides about it, if independent of its holder.
 
 use core::net::IpAddr;
 use std::collections::BTreeSet;
@@ -7,14 +7,16 @@ use std::rc::Rc;
 use serde::{Deserialize, Serialize};
 
 use super::command::name_caller;
+use super::reviewer::ItemMatter;
+use super::store::ItemMark;
 use super::{
     AccessReview, AccessReviewCommand, ItemState, ItemVerdict, ReviewId, ReviewItemId, ReviewPhase, kept_out,
-    store,
+    rejected, store,
 };
 use crate::apply::perform_next;
 use crate::authority::{self, KnownRights, Me};
-use crate::credential::origin;
 use crate::effective::preview::{self, Preview};
+use crate::governance::independence::{Decider, Independence, Tie};
 use crate::rows::overlay::{Changes, Overlay};
 use crate::{Action, Command, Context, Noun, Read, Rejection, Reply, Timestamp};
 
@@ -105,12 +107,7 @@ pub(super) fn decide(
     id: ReviewId,
     items: &[ItemDecision],
 ) -> Result<Reply, Rejection> {
-    let reviewer = name_caller(context.caller)?;
-    let behind =
-        origin::list_behind(context.rows, context.account, reviewer, context.caller.session(), context.at)?;
-    if items.iter().any(|one| behind.contains(&one.item.holder)) {
-        return Err(own_item());
-    }
+    let self_decided = check_independence(context, id, items)?;
 
     let mut review = store::existing(context.rows, context.account, id)?;
     if matches!(review.phase, ReviewPhase::Listing(_)) {
@@ -124,21 +121,47 @@ pub(super) fn decide(
 
     let mut known = Rc::default();
     for one in items {
-        known = decide_item(context, &mut review, one, known)?;
+        known = decide_item(context, &mut review, (one, self_decided.contains(&one.item)), known)?;
     }
     store::save(context.rows, context.account, &review)?;
     Ok(Reply::Done)
 }
 
+/// Returns the items that the caller may decide, although it may be their holder. It judges all before a removal changes any rights.
+fn check_independence(
+    context: &Context<'_>,
+    review: ReviewId,
+    items: &[ItemDecision],
+) -> Result<BTreeSet<ReviewItemId>, Rejection> {
+    let (rows, account, now) = (&*context.rows, context.account, context.at);
+    let decider = Decider::new(rows, account, (name_caller(context.caller)?, context.caller.session()), now)?;
+
+    let mut self_decided = BTreeSet::new();
+    for ItemDecision { item, .. } in items {
+        let reviewed = &store::read_section(rows, account, review, item.section)?.reviewed;
+        match decider.judge(&ItemMatter { rows, account, reviewed, holder: item.holder, now })? {
+            Independence::Independent => {}
+            Independence::SelfDecided => self_decided.extend([*item]),
+            Independence::Barred(Tie::SubjectBehindDecider) => return Err(own_item()),
+            Independence::Barred(Tie::DeciderBehindSubject) => {
+                let needed = "another reviewer, who has neither invited the holder nor set its credentials";
+                return Err(Rejection::Forbidden(needed.to_owned()));
+            }
+        }
+    }
+    Ok(self_decided)
+}
+
 fn decide_item(
     context: &mut Context<'_>,
     review: &mut AccessReview,
-    one: &ItemDecision,
+    (one, is_self_decided): (&ItemDecision, bool),
     mut known: Rc<KnownRights>,
 ) -> Result<Rc<KnownRights>, Rejection> {
     let account = context.account;
     let holder = one.item.holder;
-    let reviewed = store::read_section(context.rows, account, review.id, one.item.section)?.reviewed;
+    let section = store::read_section(context.rows, account, review.id, one.item.section)?;
+    let reviewed = &section.reviewed;
     let removal = reviewed.build_removal(context.rows, account, Some(holder))?;
     // Unlike `Me::may`, this also judges the kind of session.
     authority::authorize(context.rows, account, context.caller, &removal, &known)?;
@@ -153,7 +176,7 @@ fn decide_item(
         return Ok(known);
     }
     if !reviewed.is_held(context.rows, account, holder)? {
-        store::move_item(context, review, &reviewed, item, ItemState::Removed)?;
+        store::move_item(context, review, reviewed, item, ItemState::Removed)?;
         return Ok(known);
     }
 
@@ -167,13 +190,15 @@ fn decide_item(
     };
     // Also for a pending removal, which may come after the review has closed.
     if one.decision == ReviewDecision::Remove {
-        kept_out::mark(context, &reviewed, holder)?;
+        kept_out::mark(context, reviewed, holder)?;
     }
+    rejected::note_decision(context, review, (&section, holder), state)?;
+    ItemMark::SelfDecided.set(context, review.id, one.item, is_self_decided)?;
 
     let by = Some(name_caller(context.caller)?);
     item.verdict =
         Some(ItemVerdict { decision: one.decision, by, at: context.at, comment: one.comment.clone() });
-    store::move_item(context, review, &reviewed, item, state)?;
+    store::move_item(context, review, reviewed, item, state)?;
     Ok(known)
 }
 

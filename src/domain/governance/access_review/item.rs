@@ -42,7 +42,7 @@ pub enum ItemState {
     Open,
     Kept,
     Removed,
-    /// A directory or an identity provider must remove the member.
+    /// The [owner](super::GrantOwner) of the grant must remove it, or an application must deactivate the account.
     RemovalPending,
     NotReviewed,
 }

@@ -9,6 +9,7 @@ use crate::authority::administrators::{self, Administrators};
 use crate::authority::permission::EVERYTHING;
 use crate::binding::BindingKey;
 use crate::effective::grantor::Edge;
+use crate::end_date::Expiring;
 use crate::openid::access::{Access, Match};
 use crate::openid::client::ClientId;
 use crate::rows::overlay::{Changes, Overlay};
@@ -26,14 +27,25 @@ pub(super) fn mark(
     reviewed: &Reviewed,
     holder: Principal,
 ) -> Result<(), Rejection> {
-    let edge = match (reviewed, holder) {
-        (Reviewed::Group(group), _) => return end_date::keep_out(context, *group, holder),
-        (Reviewed::Role(name), _) => Edge::Binding(&BindingKey::of_member(holder, name.clone())).key(),
-        (Reviewed::Application(id), Principal::User(user)) => Edge::Rule(id, &Match::User(user)).key(),
-        // Rules name only users, and the restore of an account adds no operator.
-        (Reviewed::Application(_) | Reviewed::Operator, _) => return Ok(()),
-    };
+    if let Reviewed::Group(group) = reviewed {
+        return end_date::keep_out(context, *group, holder);
+    }
+
+    // The restore of an account adds no operator.
+    let Some(edge) = reviewed.edge_key(holder) else { return Ok(()) };
     ACCESS_REVIEW_PART.put(context.rows, context.account, &mark_key(&edge), &ReviewPart::Mark)
+}
+
+/// Call this if a review keeps a grant whose removal was pending.
+pub(super) fn unmark(
+    context: &mut Context<'_>,
+    reviewed: &Reviewed,
+    holder: Principal,
+) -> Result<(), Rejection> {
+    if let Reviewed::Group(group) = reviewed {
+        end_date::forget_expiry(context, Expiring::Member(*group, holder));
+    }
+    forget(context, reviewed.edge_key(holder).as_slice())
 }
 
 /// Call this with the key of each [`Edge`] that a command has granted.

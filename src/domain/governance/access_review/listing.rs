@@ -22,9 +22,7 @@ pub(super) fn plan(
 ) -> Result<Vec<ReviewStep>, Rejection> {
     let start = after.clone();
     let mut room = MAX_ITEMS.saturating_sub(review.counts.total() as usize);
-    let mut pages: Vec<Vec<ItemBatch>> = Vec::new();
-    let mut page = Vec::new();
-    let mut weight = 0;
+    let mut found = Vec::new();
 
     for section in scope::list_sections(rows, account, &review.settings)? {
         let last_holder = match &start {
@@ -35,9 +33,29 @@ pub(super) fn plan(
         let holders = section.reviewed.list_holders(rows, account, last_holder, room + 1)?;
         room = room.checked_sub(holders.len()).ok_or_else(|| scope::too_large(&review.settings))?;
 
+        let items = holders.into_iter().map(|holder| read_item(rows, account, &section, holder, now));
+        found.push(ItemBatch { items: items.collect::<Result<_, _>>()?, section });
+    }
+
+    let mut planned = Vec::new();
+    for batches in divide(found) {
+        let last = steps::find_last(&batches);
+        planned.push(ReviewStep::List { after, batches });
+        after = last;
+    }
+    planned.push(ReviewStep::List { after, batches: Vec::new() });
+    Ok(planned)
+}
+
+/// The batches of each step.
+pub(super) fn divide(found: Vec<ItemBatch>) -> Vec<Vec<ItemBatch>> {
+    let mut pages = Vec::new();
+    let mut page = Vec::new();
+    let mut weight = 0;
+
+    for ItemBatch { section, items: all } in found {
         let mut items = Vec::new();
-        for holder in holders {
-            let item = read_item(rows, account, &section, holder, now)?;
+        for item in all {
             weight += 1 + item.last_uses.len();
             items.push(item);
 
@@ -52,21 +70,14 @@ pub(super) fn plan(
             page.push(ItemBatch { section, items });
         }
     }
+
     if !page.is_empty() {
         pages.push(page);
     }
-
-    let mut planned = Vec::new();
-    for batches in pages {
-        let last = steps::find_last(&batches);
-        planned.push(ReviewStep::List { after, batches });
-        after = last;
-    }
-    planned.push(ReviewStep::List { after, batches: Vec::new() });
-    Ok(planned)
+    pages
 }
 
-fn read_item(
+pub(super) fn read_item(
     rows: &dyn Read,
     account: AccountId,
     section: &ReviewSection,

@@ -2,9 +2,10 @@
 
 use super::survey::Survey;
 use super::{
-    AccessReview, ItemState, Mailing, ReviewId, ReviewItemId, ReviewPhase, ReviewStep, listing, store,
+    AccessReview, FinalCheck, ItemState, Mailing, ReviewId, ReviewItemId, ReviewPhase, ReviewStep,
+    final_access, listing, store,
 };
-use crate::{AccountId, Read, Rejection, Timestamp, UserId};
+use crate::{AccountId, Read, Rejection, Timestamp, UserId, level};
 
 const ITEMS_PER_STEP: usize = 100;
 const EMAILS_PER_STEP: usize = 20;
@@ -25,12 +26,16 @@ pub fn plan_steps(
         ReviewPhase::Open if review.settings.due_at <= now => Ok(vec![ReviewStep::Expire]),
         ReviewPhase::Open => plan_open(rows, account, review, now),
         ReviewPhase::Closing(_) => {
-            let steps = plan_closing(rows, account, review)?;
-            Ok(if steps.is_empty() {
-                vec![ReviewStep::Seal { counts: review.counts, sha256: digest()? }]
+            let check = store::find_check(rows, account, review.id)?;
+            let settling = if check.is_none() { plan_closing(rows, account, review)? } else { Vec::new() };
+
+            if !settling.is_empty() {
+                Ok(settling)
+            } else if level::of(rows)? >= level::FINAL_ACCESS && !check.is_some_and(FinalCheck::is_finished) {
+                final_access::plan(rows, account, review, now)
             } else {
-                steps
-            })
+                Ok(vec![ReviewStep::Seal { counts: review.counts, sha256: digest()? }])
+            }
         }
         ReviewPhase::Closed(..) => Ok(Vec::new()),
     }

@@ -1,26 +1,38 @@
 //! The items of one reviewer. No review stores its reviewers: they are whoever may remove a grant now.
 //!
-//! Rights are the same for all items of a section, except those of the root user and of whoever is behind the reviewer. So counts
-//! read no other item.
+//! Rights are the same for all items of a section, except those of the root user and of whoever the reviewer is not independent of.
+//! So counts read no other item, unless the section is administrative.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::command::name_caller;
 use super::store::{self, SectionTally};
-use super::{ItemCounts, ItemState, ReviewId, ReviewItemId, Reviewed};
+use super::{ItemCounts, ItemState, ReviewId, ReviewItemId, Reviewed, survey};
 use crate::authority::{self, Caller, KnownRights, Me, permission};
-use crate::credential::origin;
-use crate::{AccountId, Action, Principal, Read, Rejection, Timestamp, account, delegation, operator};
+use crate::governance::independence::{Decider, Matter};
+use crate::{
+    AccountId, Action, Principal, Read, Rejection, SessionId, Timestamp, UserId, account, delegation, level,
+    operator,
+};
 
 pub struct Reviewer<'r> {
     rows: &'r dyn Read,
     account: AccountId,
     principal: Principal,
-    /// Itself, and whoever may be able to sign in as it. It decides no item of these.
-    behind: BTreeSet<Principal>,
+    decider: Decider<'r>,
+    now: Timestamp,
     root: Option<Principal>,
     may: MayRun<'r>,
+}
+
+/// The item of one holder.
+pub(super) struct ItemMatter<'r> {
+    pub(super) rows: &'r dyn Read,
+    pub(super) account: AccountId,
+    pub(super) reviewed: &'r Reviewed,
+    pub(super) holder: Principal,
+    pub(super) now: Timestamp,
 }
 
 type MayRun<'r> = Box<dyn Fn(&Action) -> bool + 'r>;
@@ -41,12 +53,12 @@ impl<'r> Reviewer<'r> {
         now: Timestamp,
     ) -> Result<Self, Rejection> {
         let principal = name_caller(&caller)?;
-        let behind = origin::list_behind(rows, account, principal, caller.session(), now)?;
+        let session = caller.session();
         Self::new(
             rows,
             account,
-            principal,
-            behind,
+            (principal, session),
+            now,
             Box::new(authority::prepare_decisions(rows, account, caller)),
         )
     }
@@ -58,12 +70,11 @@ impl<'r> Reviewer<'r> {
         principal: Principal,
         now: Timestamp,
     ) -> Result<Self, Rejection> {
-        let behind = origin::list_behind(rows, account, principal, None, now)?;
         let known: Rc<KnownRights> = Rc::default();
         let may = move |action: &Action| {
             Me::of(rows, account, &principal).is_ok_and(|me| me.knowing(&known).may(action).is_ok())
         };
-        Self::new(rows, account, principal, behind, Box::new(may))
+        Self::new(rows, account, (principal, None), now, Box::new(may))
     }
 
     /// The creator of a review, in whose name it removes members at its due date.
@@ -83,16 +94,18 @@ impl<'r> Reviewer<'r> {
     fn new(
         rows: &'r dyn Read,
         account: AccountId,
-        principal: Principal,
-        behind: BTreeSet<Principal>,
+        (principal, session): (Principal, Option<SessionId>),
+        now: Timestamp,
         may: MayRun<'r>,
     ) -> Result<Self, Rejection> {
         let root = account::find(rows, account)?.and_then(|row| row.value.root()).map(Principal::User);
-        Ok(Self { rows, account, principal, behind, root, may })
+        let decider = Decider::new(rows, account, (principal, session), now)?;
+        Ok(Self { rows, account, principal, decider, now, root, may })
     }
 
     pub fn may_decide(&self, reviewed: &Reviewed, holder: Principal) -> Result<bool, Rejection> {
-        Ok(!self.behind.contains(&holder) && self.may_remove(reviewed, Some(holder))?)
+        let matter = ItemMatter { rows: self.rows, account: self.account, reviewed, holder, now: self.now };
+        Ok(self.may_remove(reviewed, Some(holder))? && !self.decider.judge(&matter)?.is_barred())
     }
 
     /// Its items in one review.
@@ -174,7 +187,7 @@ impl<'r> Reviewer<'r> {
         }
 
         let mut exceptions = Exceptions::new();
-        for holder in self.root.into_iter().chain(self.behind.iter().copied()) {
+        for holder in self.list_doubtful(review, tally)? {
             let id = ReviewItemId { section: tally.section, holder };
             if let Some(item) = store::find_item(self.rows, self.account, review, id)?
                 && !self.may_decide(&tally.reviewed, holder)?
@@ -183,6 +196,24 @@ impl<'r> Reviewer<'r> {
             }
         }
         Ok(Some(exceptions))
+    }
+
+    /// The holders for whom its rights or its independence may differ from those for the others in the section.
+    fn list_doubtful(
+        &self,
+        review: ReviewId,
+        tally: &SectionTally,
+    ) -> Result<BTreeSet<Principal>, Rejection> {
+        let mut holders = self.decider.behind().clone();
+        holders.extend(self.root);
+
+        if tally.reviewed.is_administrative(self.rows, self.account)? {
+            let filter = (None, Some(tally.section));
+            for id in store::list_items(self.rows, self.account, review, filter, None, usize::MAX)? {
+                holders.extend(self.decider.is_behind(id.holder)?.then_some(id.holder));
+            }
+        }
+        Ok(holders)
     }
 
     fn add_section(
@@ -234,5 +265,26 @@ impl<'r> Reviewer<'r> {
             operator::rights(self.rows, self.account, &self.principal)?.map(|_| Reviewed::Operator);
         let groups = managed.groups.into_iter().map(Reviewed::Group);
         Ok(Some(groups.chain(managed.roles.into_iter().map(Reviewed::Role)).chain(operators).collect()))
+    }
+}
+
+impl Matter for ItemMatter<'_> {
+    fn subject(&self) -> Principal {
+        self.holder
+    }
+
+    /// Nodes of earlier releases do not ask whether the reviewer is behind the holder.
+    fn is_administrative(&self) -> Result<bool, Rejection> {
+        Ok(level::of(self.rows)? >= level::INDEPENDENCE
+            && self.reviewed.is_administrative(self.rows, self.account)?)
+    }
+
+    fn list_candidates(&self) -> Result<BTreeSet<UserId>, Rejection> {
+        survey::list_candidates(self.rows, self.account, self.reviewed)
+    }
+
+    fn is_within_rights_of(&self, user: UserId) -> Result<bool, Rejection> {
+        Reviewer::of_principal(self.rows, self.account, Principal::User(user), self.now)?
+            .may_remove(self.reviewed, Some(self.holder))
     }
 }

@@ -5,7 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::{MAX_ITEMS, MAX_NAMED, ReviewPath, ReviewSection, ReviewSettings, Reviewed};
+use super::{
+    MAX_ITEMS, MAX_NAMED, ReviewPath, ReviewSection, ReviewSettings, ReviewSubject, Reviewed, SubjectSet,
+};
 use crate::access_request::settings::list_activating;
 use crate::group::{self, nested};
 use crate::openid::access::{self, Access};
@@ -13,10 +15,18 @@ use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
 use crate::{AccountId, Label, Read, Rejection, Timestamp, binding, role};
 
+/// A section, with the subjects that its holders have.
+pub(super) struct ReachingSection {
+    pub(super) section: ReviewSection,
+    pub(super) held: SubjectSet,
+    /// Those that they must first activate.
+    pub(super) eligible: SubjectSet,
+}
+
 struct ScopeWalk<'r> {
     rows: &'r dyn Read,
     account: AccountId,
-    sections: BTreeMap<Reviewed, ReviewSection>,
+    sections: BTreeMap<Reviewed, ReachingSection>,
     path_bytes: usize,
 }
 
@@ -81,7 +91,7 @@ pub(super) fn check_settings(
         }
     }
 
-    settings.applications.iter().try_for_each(|id| read_application(rows, account, id).map(drop))?;
+    settings.applications.iter().try_for_each(|id| read_rule(rows, account, id).map(drop))?;
     settings.groups.iter().try_for_each(|id| group::must_exist(rows, account, *id, "groups"))
 }
 
@@ -91,23 +101,38 @@ pub(super) fn list_sections(
     account: AccountId,
     settings: &ReviewSettings,
 ) -> Result<Vec<ReviewSection>, Rejection> {
-    let mut walk = ScopeWalk { rows, account, sections: BTreeMap::new(), path_bytes: 0 };
-    for id in &settings.applications {
-        let application = (id.clone(), read_application(rows, account, id)?.0);
-        walk.descend(vec![Reviewed::Application(id.clone())], Some(&application))?;
-    }
-    for id in &settings.groups {
-        walk.descend(vec![Reviewed::Group(*id)], None)?;
-    }
-    if settings.administrators {
-        walk.descend(list_administrative(rows, account)?, None)?;
-    }
+    settings.applications.iter().try_for_each(|id| read_rule(rows, account, id).map(drop))?;
 
-    if walk.is_full() {
+    let Some(sections) = list_current(rows, account, settings)? else {
         let rule = "too many groups and roles lead to this access; split it into several reviews";
         return Err(Rejection::invalid(name_field(settings), rule));
+    };
+    Ok(sections.into_iter().map(|one| one.section).collect())
+}
+
+/// The same for a review under way, whose subjects may be gone or admit everyone by now. `None` if the sections are too many.
+pub(super) fn list_current(
+    rows: &dyn Read,
+    account: AccountId,
+    settings: &ReviewSettings,
+) -> Result<Option<Vec<ReachingSection>>, Rejection> {
+    let mut walk = ScopeWalk { rows, account, sections: BTreeMap::new(), path_bytes: 0 };
+    for (subject, bit) in settings.list_subjects() {
+        match subject {
+            ReviewSubject::Application(id) => {
+                let Some(found) = client::find(rows, account, &id)? else { continue };
+                let is_open = access::of(rows, account, &id)?.is_none_or(|rule| rule.everyone);
+                let goal =
+                    if is_open { Reviewed::Everyone(id.clone()) } else { Reviewed::Application(id.clone()) };
+                walk.descend(vec![goal], bit, Some(&(id, found.value.name)))?;
+            }
+            // The members of a deleted group may not be purged yet.
+            ReviewSubject::Group(id) if group::find(rows, account, id)?.is_none() => {}
+            ReviewSubject::Group(id) => walk.descend(vec![Reviewed::Group(id)], bit, None)?,
+            ReviewSubject::Administrators => walk.descend(list_administrative(rows, account)?, bit, None)?,
+        }
     }
-    Ok(walk.sections.into_values().collect())
+    Ok((!walk.is_full()).then(|| walk.sections.into_values().collect()))
 }
 
 pub(super) fn too_large(settings: &ReviewSettings) -> Rejection {
@@ -126,6 +151,7 @@ impl ScopeWalk<'_> {
     fn descend(
         &mut self,
         goals: Vec<Reviewed>,
+        subject: SubjectSet,
         application: Option<&(ClientId, Label)>,
     ) -> Result<(), Rejection> {
         let mut leads: VecDeque<Lead> = goals
@@ -144,8 +170,12 @@ impl ScopeWalk<'_> {
                 continue;
             }
             let name = self.read_name(&reviewed)?;
-            let noun = if matches!(reviewed, Reviewed::Role(_)) { "role " } else { "" };
-            let text = format!("{noun}{name}{onward}");
+            let prefix = match reviewed {
+                Reviewed::Role(_) => "role ",
+                Reviewed::Everyone(_) => "All users > ",
+                Reviewed::Group(_) | Reviewed::Application(_) | Reviewed::Operator => "",
+            };
+            let text = format!("{prefix}{name}{onward}");
 
             for inner in self.list_inner(&reviewed)? {
                 leads.push_back(Lead {
@@ -163,11 +193,22 @@ impl ScopeWalk<'_> {
             }
 
             self.path_bytes += text.len();
-            let empty = ReviewSection { reviewed: reviewed.clone(), name, paths: Vec::new() };
             let path = ReviewPath { text, application: application.cloned(), is_eligible };
-            self.sections.entry(reviewed).or_insert(empty).paths.push(path);
+            self.add_path(reviewed, name, path, subject);
         }
         Ok(())
+    }
+
+    fn add_path(&mut self, reviewed: Reviewed, name: String, path: ReviewPath, subject: SubjectSet) {
+        let reaching = self.sections.entry(reviewed.clone()).or_insert_with(|| ReachingSection {
+            section: ReviewSection { reviewed, name, paths: Vec::new() },
+            held: SubjectSet::default(),
+            eligible: SubjectSet::default(),
+        });
+
+        let subjects = if path.is_eligible { &mut reaching.eligible } else { &mut reaching.held };
+        *subjects = subjects.with(subject);
+        reaching.section.paths.push(path);
     }
 
     /// The groups and roles whose holders have this too.
@@ -176,10 +217,10 @@ impl ScopeWalk<'_> {
             Reviewed::Group(id) => (nested::children_of(self.rows, self.account, *id)?, Vec::new()),
             Reviewed::Role(name) => (binding::groups_with(self.rows, self.account, name)?, Vec::new()),
             Reviewed::Application(id) => {
-                let (_, rule) = read_application(self.rows, self.account, id)?;
+                let rule = read_rule(self.rows, self.account, id)?;
                 (rule.groups, rule.roles)
             }
-            Reviewed::Operator => (Vec::new(), Vec::new()),
+            Reviewed::Operator | Reviewed::Everyone(_) => (Vec::new(), Vec::new()),
         };
         Ok(groups.into_iter().map(Reviewed::Group).chain(roles.into_iter().map(Reviewed::Role)).collect())
     }
@@ -190,27 +231,26 @@ impl ScopeWalk<'_> {
                 .map(|row| row.value.name.to_string())
                 .unwrap_or_default(),
             Reviewed::Role(name) => name.to_string(),
-            Reviewed::Application(id) => read_application(self.rows, self.account, id)?.0.to_string(),
+            Reviewed::Application(id) | Reviewed::Everyone(id) => client::find(self.rows, self.account, id)?
+                .map(|row| row.value.name.to_string())
+                .unwrap_or_default(),
             Reviewed::Operator => "cluster operator".to_owned(),
         })
     }
 }
 
-fn read_application(
-    rows: &dyn Read,
-    account: AccountId,
-    id: &ClientId,
-) -> Result<(Label, Access), Rejection> {
-    let Some(found) = client::find(rows, account, id)? else {
+/// Rejects an application that cannot be reviewed.
+fn read_rule(rows: &dyn Read, account: AccountId, id: &ClientId) -> Result<Access, Rejection> {
+    if client::find(rows, account, id)?.is_none() {
         return Err(Rejection::invalid("applications", &format!("there is no application `{id}`")));
-    };
+    }
     let Some(rule) = access::of(rows, account, id)?.filter(|rule| !rule.everyone) else {
         let rule = format!(
             "`{id}` admits everyone, so it has no grants to review; restrict it to groups, roles or users first"
         );
         return Err(Rejection::invalid("applications", &rule));
     };
-    Ok((found.value.name, rule))
+    Ok(rule)
 }
 
 /// Being the root user is not among them: nobody can remove that.

@@ -2,14 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::store::ItemMark;
 use super::{
-    AccessReview, ItemCounts, ItemState, ItemVerdict, LastListed, Mailing, ReviewDecision, ReviewEnding,
-    ReviewId, ReviewItem, ReviewItemId, ReviewPhase, ReviewSection, Reviewed, Reviewer, store,
+    AccessReview, CheckStep, FinalCheck, ItemCounts, ItemState, ItemVerdict, LastListed, Mailing,
+    ReviewDecision, ReviewEnding, ReviewId, ReviewItem, ReviewItemId, ReviewPhase, ReviewSection, Reviewed,
+    Reviewer, final_access, store,
 };
 use crate::group::GroupCommand;
 use crate::mail::outbox::{self, Notice};
 use crate::rule::Rule;
-use crate::{Context, GroupId, Principal, Rejection, Reply, UserId, audit, end_date};
+use crate::{Context, GroupId, Principal, Rejection, Reply, UserId, audit, end_date, level};
 
 /// New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +38,8 @@ pub enum ReviewStep {
         counts: ItemCounts,
         sha256: String,
     },
+    /// Records a part of the access at the close. From the first of these on, nothing else changes an item.
+    Check(CheckStep),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +57,9 @@ pub(super) fn advance(
     step: &ReviewStep,
 ) -> Result<Reply, Rejection> {
     let before = store::existing(context.rows, context.account, id)?;
+    let check = store::find_check(context.rows, context.account, id)?;
     let mut review = before.clone();
+    let mut has_checked = false;
 
     match (step, &before.phase) {
         (ReviewStep::List { after, batches }, ReviewPhase::Listing(last)) if after == last => {
@@ -66,6 +72,11 @@ pub(super) fn advance(
         (ReviewStep::Cancel, ReviewPhase::Listing(_)) => {
             review.phase = ReviewPhase::Closing(ReviewEnding::Canceled);
         }
+        (ReviewStep::Cancel, ReviewPhase::Closing(_))
+            if context.level >= level::FINAL_ACCESS && !check.is_some_and(FinalCheck::is_finished) =>
+        {
+            review.phase = ReviewPhase::Closing(ReviewEnding::Canceled);
+        }
         (ReviewStep::Notify { mailing, users }, ReviewPhase::Open) if *mailing == before.mailing => {
             review.mailing = notify(context, &before, users)?;
         }
@@ -75,11 +86,14 @@ pub(super) fn advance(
         (ReviewStep::Expire, ReviewPhase::Open) if before.settings.due_at <= context.at => {
             review.phase = ReviewPhase::Closing(ReviewEnding::Due);
         }
-        (ReviewStep::Settle(items), ReviewPhase::Open | ReviewPhase::Closing(_)) => {
+        (ReviewStep::Settle(items), ReviewPhase::Open | ReviewPhase::Closing(_)) if check.is_none() => {
             settle(context, &mut review, items)?;
         }
+        (ReviewStep::Check(step), ReviewPhase::Closing(_)) => {
+            has_checked = final_access::apply(context, &mut review, step)?;
+        }
         (ReviewStep::Seal { counts, sha256 }, ReviewPhase::Closing(ending))
-            if *counts == before.counts && counts.open == 0 =>
+            if *counts == before.counts && counts.open == 0 && check.is_none_or(FinalCheck::is_finished) =>
         {
             seal(context, &mut review, *ending, sha256)?;
         }
@@ -87,7 +101,7 @@ pub(super) fn advance(
     }
 
     if review == before {
-        return Ok(Reply::Changed(false));
+        return Ok(Reply::Changed(has_checked));
     }
     store::save(context.rows, context.account, &review)?;
     Ok(Reply::Changed(true))
@@ -160,6 +174,7 @@ fn settle(
             && removable.contains(id)
         {
             remove_member(context, *group, id.holder)?;
+            ItemMark::SelfDecided.set(context, review.id, *id, false)?;
             item.verdict = Some(ItemVerdict {
                 decision: ReviewDecision::Remove,
                 by: None,

@@ -6,20 +6,24 @@
 //! | `a`, review | a review that is not closed |
 //! | `c`, time, review | a closed review, until its last row is deleted |
 //! | `o`, grant | a removed grant that no restore brings back |
+//! | `p`, grant | a rejected grant that somebody else must remove, or could bring back |
 //! | `r`, review, `s`, section | a section |
 //! | `r`, review, `t`, what the section grants | its tally |
 //! | `r`, review, `i`, item | an item |
 //! | `r`, review, `x`, state, item | an item in this state |
+//! | `r`, review, `d` or `n`, item | an [`ItemMark`] |
+//! | `r`, review, `f` | the progress of the check at the close |
+//! | `r`, review, `h`, holder | what the holder had then, if anything |
 
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AccessReview, ItemCounts, ItemState, MAX_ACTIVE, ReviewId, ReviewItem, ReviewItemId, ReviewSection,
-    Reviewed,
+    AccessReview, FinalAccess, FinalCheck, ItemCounts, ItemState, MAX_ACTIVE, RejectedGrant, ReviewId,
+    ReviewItem, ReviewItemId, ReviewSection, Reviewed,
 };
 use crate::leader_work::{self, Work};
 use crate::rows::tables::{ACCESS_REVIEW, ACCESS_REVIEW_PART};
-use crate::{AccountId, Context, Noun, Read, Rejection, Rows};
+use crate::{AccountId, Context, Noun, Principal, Read, Rejection, Rows, level};
 
 /// New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +34,16 @@ pub(crate) enum ReviewPart {
     Section(ReviewSection),
     Tally(SectionTally),
     Item(ReviewItem),
+    Check(FinalCheck),
+    Access(FinalAccess),
+    Rejected(RejectedGrant),
+}
+
+/// A fact about an item that its row has no field for.
+#[derive(Clone, Copy)]
+pub(super) enum ItemMark {
+    SelfDecided,
+    AddedAtClose,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +65,54 @@ const LEDGER: &[u8] = b"l";
 const ACTIVE: &[u8] = b"a";
 pub(super) const CLOSED: &[u8] = b"c";
 pub(super) const KEPT_OUT: &[u8] = b"o";
+pub(super) const REJECTED: &[u8] = b"p";
+
+impl ReviewPart {
+    /// The first feature level that can decode it.
+    pub(crate) const fn level(&self) -> u32 {
+        match self {
+            Self::Check(_)
+            | Self::Access(_)
+            | Self::Rejected(_)
+            | Self::Section(ReviewSection { reviewed: Reviewed::Everyone(_), .. })
+            | Self::Tally(SectionTally { reviewed: Reviewed::Everyone(_), .. }) => level::FINAL_ACCESS,
+            Self::Mark | Self::Ledger(_) | Self::Section(_) | Self::Tally(_) | Self::Item(_) => {
+                level::ACCESS_REVIEWS
+            }
+        }
+    }
+}
+
+impl ItemMark {
+    pub(super) fn has(
+        self,
+        rows: &dyn Read,
+        account: AccountId,
+        review: ReviewId,
+        item: ReviewItemId,
+    ) -> bool {
+        ACCESS_REVIEW_PART.has(rows, account, &self.key(review, item))
+    }
+
+    pub(super) fn set(
+        self,
+        context: &mut Context<'_>,
+        review: ReviewId,
+        item: ReviewItemId,
+        is_on: bool,
+    ) -> Result<(), Rejection> {
+        let row = is_on.then_some(&ReviewPart::Mark);
+        ACCESS_REVIEW_PART.set(context.rows, context.account, &self.key(review, item), row)
+    }
+
+    fn key(self, review: ReviewId, item: ReviewItemId) -> Vec<u8> {
+        let kind = match self {
+            Self::SelfDecided => b'd',
+            Self::AddedAtClose => b'n',
+        };
+        part_key(review, kind, &item.key())
+    }
+}
 
 pub fn find(rows: &dyn Read, account: AccountId, id: ReviewId) -> Result<Option<AccessReview>, Rejection> {
     Ok(ACCESS_REVIEW.get(rows, account, &review_key(id))?.map(|row| row.value))
@@ -140,6 +202,48 @@ pub(super) fn list_tallies(
     Ok(page.into_iter().filter_map(|(_, row)| into_tally(row.value)).collect())
 }
 
+pub(super) fn find_check(
+    rows: &dyn Read,
+    account: AccountId,
+    review: ReviewId,
+) -> Result<Option<FinalCheck>, Rejection> {
+    let part = find_part(rows, account, &part_key(review, b'f', &[]))?;
+    Ok(if let Some(ReviewPart::Check(check)) = part { Some(check) } else { None })
+}
+
+pub(super) fn save_check(
+    context: &mut Context<'_>,
+    review: ReviewId,
+    check: FinalCheck,
+) -> Result<(), Rejection> {
+    put_part(context, &part_key(review, b'f', &[]), &ReviewPart::Check(check))
+}
+
+pub(super) fn read_access(
+    rows: &dyn Read,
+    account: AccountId,
+    review: ReviewId,
+    holder: Principal,
+) -> Result<FinalAccess, Rejection> {
+    let part = find_part(rows, account, &part_key(review, b'h', &holder.key()))?;
+    Ok(if let Some(ReviewPart::Access(access)) = part { access } else { FinalAccess::default() })
+}
+
+pub(super) fn set_access(
+    context: &mut Context<'_>,
+    review: ReviewId,
+    holder: Principal,
+    access: FinalAccess,
+) -> Result<(), Rejection> {
+    let row = (access != FinalAccess::default()).then_some(ReviewPart::Access(access));
+    ACCESS_REVIEW_PART.set(
+        context.rows,
+        context.account,
+        &part_key(review, b'h', &holder.key()),
+        row.as_ref(),
+    )
+}
+
 /// Changes the ledger, and returns its new value.
 pub(super) fn update_ledger(
     context: &mut Context<'_>,
@@ -178,13 +282,13 @@ pub(super) fn note_work(rows: &mut dyn Rows, account: AccountId) -> Result<(), R
     Ok(())
 }
 
-/// Adds items, and their section if it is new. The caller saves the review.
+/// Adds items, and their section if it is new. Returns the number of the section. The caller saves the review.
 pub(super) fn add_items(
     context: &mut Context<'_>,
     review: &mut AccessReview,
     section: &ReviewSection,
     items: &[ReviewItem],
-) -> Result<(), Rejection> {
+) -> Result<u32, Rejection> {
     let mut tally =
         if let Some(tally) = find_tally(context.rows, context.account, review.id, &section.reviewed)? {
             tally
@@ -202,7 +306,10 @@ pub(super) fn add_items(
     for item in items {
         put_item(context, review, &mut tally, item.clone())?;
     }
-    put_part(context, &tally_key(review.id, &section.reviewed), &ReviewPart::Tally(tally))
+
+    let number = tally.section;
+    put_part(context, &tally_key(review.id, &section.reviewed), &ReviewPart::Tally(tally))?;
+    Ok(number)
 }
 
 /// Stores an item in a new state. The caller saves the review.

@@ -6,7 +6,7 @@ use super::reviewer::REMOVING_PERMISSIONS;
 use super::store::{self, SectionTally};
 use super::{AccessReview, ItemState, ReviewId, Reviewed, Reviewer};
 use crate::authority::permission;
-use crate::delegation::{MAX_MANAGERS, Manages};
+use crate::delegation::{self, MAX_MANAGERS, Manages};
 use crate::mail::administrators;
 use crate::rows::tables;
 use crate::{AccountId, Principal, Read, Rejection, Timestamp, UserId, effective, operator, role};
@@ -31,7 +31,9 @@ impl Survey {
         now: Timestamp,
     ) -> Result<Self, Rejection> {
         let mut managers = map_managers(rows, account)?;
-        let administrators = prepare(rows, account, list_administrators(rows, account, review)?, now)?;
+        let mut administrators = list_administrators(rows, account)?;
+        administrators.extend(as_user(review.created_by));
+        let administrators = prepare(rows, account, administrators, now)?;
 
         let mut survey = Self::default();
         for tally in
@@ -113,13 +115,23 @@ fn map_managers(
     Ok(managers)
 }
 
-fn list_administrators(
+/// The users who may be able to decide the items of a section.
+pub(super) fn list_candidates(
     rows: &dyn Read,
     account: AccountId,
-    review: &AccessReview,
+    reviewed: &Reviewed,
 ) -> Result<BTreeSet<UserId>, Rejection> {
+    let mut users = list_administrators(rows, account)?;
+    match reviewed {
+        Reviewed::Group(id) => users.extend(delegation::list_managers(rows, account, *id)?),
+        Reviewed::Role(_) => users.extend(map_managers(rows, account)?.remove(reviewed).unwrap_or_default()),
+        Reviewed::Application(_) | Reviewed::Operator | Reviewed::Everyone(_) => {}
+    }
+    Ok(users)
+}
+
+fn list_administrators(rows: &dyn Read, account: AccountId) -> Result<BTreeSet<UserId>, Rejection> {
     let mut users = administrators::list(rows, account, permission::EVERYTHING)?;
-    users.extend(as_user(review.created_by));
     for one in REMOVING_PERMISSIONS {
         users.extend(administrators::list(rows, account, one)?);
     }

@@ -1,5 +1,9 @@
 //! Tests reviews with commands in log order. The leader changes after each step, and each step is sent twice.
 
+mod closing;
+mod independence;
+mod removals;
+
 use uuid::Uuid;
 
 use super::ReviewDecision::{Keep, Remove};
@@ -20,12 +24,13 @@ use crate::openid::options::ClientOption;
 use crate::restore::{NewPart, RestoreCommand, RestoredRow, WholeRestore};
 use crate::role::NewRole;
 use crate::rows::prefix_of;
+use crate::service::{NewApiKey, NewServiceAccount};
 use crate::session::{Grant, NewRefresh, NewSession, Proof};
 use crate::testing::MemoryRows;
 use crate::user::NewUser;
 use crate::{
-    Action, Actor, Command, Email, Origin, PasswordHash, Permission, Reply, RestoreId, RoleName, Sealed,
-    SecretHash, SessionId,
+    Action, Actor, ApiKeyId, Command, Email, Origin, PasswordHash, Permission, Reply, RestoreId, RoleName,
+    Sealed, SecretHash, ServiceId, SessionId, UserName,
 };
 
 const ACCOUNT: AccountId = AccountId::DEFAULT;
@@ -35,6 +40,7 @@ const ADMIN: u8 = 1;
 const LEAD: u8 = 2;
 const ANN: u8 = 3;
 const BEN: u8 = 4;
+const ROBOT: ServiceId = ServiceId::new(Uuid::from_u128(900));
 
 struct World {
     rows: MemoryRows,
@@ -127,6 +133,35 @@ impl World {
         self.execute(Actor::Anonymous, Action::OpenSession(new)).unwrap();
     }
 
+    fn add_service(&mut self, by: Actor, roles: &[&str]) -> Principal {
+        self.add_numbered_service(0, by, roles);
+        Principal::Service(ROBOT)
+    }
+
+    /// Returns its session.
+    fn add_numbered_service(&mut self, number: u8, by: Actor, roles: &[&str]) -> Actor {
+        let uuid = Uuid::from_u128(ROBOT.uuid().as_u128() + u128::from(number));
+        let hash = SecretHash::new([200 + number; 32]);
+        let creation = NewServiceAccount {
+            id: ServiceId::new(uuid),
+            name: UserName::parse(&format!("robot-{number}")).unwrap(),
+            roles: roles.iter().copied().map(role).collect(),
+            key: NewApiKey { id: ApiKeyId::new(uuid), hash, label: None, lifetime: Lifetime(DAY) },
+            client: None,
+        };
+        self.execute(by, Action::CreateServiceAccount(creation)).unwrap();
+
+        let new = NewSession {
+            id: SessionId::new(uuid),
+            proof: Proof::ApiKey { hash },
+            refresh: NewRefresh::None,
+            lifetime: Lifetime::from_secs(3_600),
+            grant: Grant::native(Lifetime::from_secs(3_600)),
+        };
+        self.execute(Actor::Anonymous, Action::OpenSession(new)).unwrap();
+        Actor::SignedIn { principal: Principal::Service(ServiceId::new(uuid)), session: SessionId::new(uuid) }
+    }
+
     fn join(&mut self, who: u8, number: u8) {
         self.run(Action::Group(GroupCommand::AddMember { group: team(number), member: person(who) }));
     }
@@ -179,6 +214,22 @@ impl World {
                 items: vec![ItemDecision { item, decision, comment: None }],
             },
         )
+    }
+
+    fn item_id(&self, reviewed: &Reviewed, holder: Principal) -> ReviewItemId {
+        let tally = store::find_tally(&self.rows, ACCOUNT, REVIEW, reviewed).unwrap().unwrap();
+        ReviewItemId { section: tally.section, holder }
+    }
+
+    fn decide_by(
+        &mut self,
+        by: Actor,
+        reviewed: &Reviewed,
+        holder: Principal,
+        decision: ReviewDecision,
+    ) -> Result<Reply, Rejection> {
+        let items = vec![ItemDecision { item: self.item_id(reviewed, holder), decision, comment: None }];
+        self.execute(by, Action::AccessReview(AccessReviewCommand::Decide { review: REVIEW, items }))
     }
 
     fn back_up(&self) -> Vec<RestoredRow> {
@@ -353,7 +404,7 @@ fn the_last_administrator_stays() {
     assert!(matches!(world.decide(5, (1, ADMIN), Remove), Err(Rejection::Misplaced(_))));
 
     world.wait(10);
-    assert_eq!(world.review().counts, ItemCounts { not_reviewed: 2, ..ItemCounts::default() });
+    assert_eq!(world.review().counts, ItemCounts { not_reviewed: 3, ..ItemCounts::default() });
 }
 
 #[test]
@@ -522,7 +573,7 @@ fn a_large_review_is_listed_in_steps_and_deleted_after_the_retention() {
     let delete = Action::AccessReview(AccessReviewCommand::DeleteExpired);
     assert_eq!(world.run(delete.clone()), Reply::Changed(false));
     world.now.0 += 400 * DAY;
-    for is_changed in [true, true, false] {
+    for is_changed in [true, true, true, false] {
         assert_eq!(world.run(delete.clone()), Reply::Changed(is_changed));
         assert_eq!(find(&world.rows, ACCOUNT, REVIEW), Ok(None));
     }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::allowed::{FURTHER_ID, FURTHER_NAME, Rules};
 use super::assumed::AssumedUse;
 use super::logouts::{self, LastLogout, LogoutFailure};
-use super::record::Offboarding;
+use super::record::{self, Offboarding};
 use super::remote_accounts::{self, RemoteAccounts};
 use super::uses::{self, RemoteUser, Use, Way};
 use super::{links, logins, notes};
@@ -220,6 +220,30 @@ pub(super) fn list_unopened(
         unopened.push(Item { client: id, name, channel, state, is_assumed: false, proof });
     }
     Ok(unopened)
+}
+
+/// Why a provisioned account may still be active, for a user whom the application no longer admits. `None` if there is none.
+pub(crate) fn judge_open_account(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    id: &ClientId,
+) -> Result<Option<State>, Rejection> {
+    let Some(used) = uses::find(rows, account, user, id)? else { return Ok(None) };
+    let client = client::find(rows, account, id)?.map(|row| row.value);
+    let level = level::of(rows)?;
+    let facts =
+        Facts { rows, account, user, offboarding: None, level, queued: BTreeSet::new(), is_queuing: false };
+
+    let mut state = match used.remote {
+        _ if remote_accounts::find(rows, account, user, id)?.has_unlinked => State::Pending(Delay::Unlinked),
+        Some(remote) => facts.judge_scim(client.as_ref(), remote)?.1,
+        None => return Ok(None),
+    };
+    if let Some(offboarding) = record::find_stored(rows, account, user)? {
+        state = apply_confirmation(Some(&offboarding), id, used.first_at, state);
+    }
+    Ok((!matches!(state, State::Ended { .. })).then_some(state))
 }
 
 impl Facts<'_> {

@@ -72,7 +72,7 @@ pub(crate) fn keep_out(
     tables::EXPIRY.put(context.rows, context.account, &Expiring::Member(group, member).key(), &context.at)
 }
 
-fn forget_expiry(context: &mut Context<'_>, of: Expiring) {
+pub(crate) fn forget_expiry(context: &mut Context<'_>, of: Expiring) {
     if of.has_expired(context.rows, context.account) {
         tables::EXPIRY.delete(context.rows, context.account, &of.key());
     }

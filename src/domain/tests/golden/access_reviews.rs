@@ -4,10 +4,12 @@ use super::samples::{at, user};
 use super::{variants, variants_of};
 use crate::access_review::store::{ReviewLedger, ReviewPart, SectionTally};
 use crate::access_review::{
-    AccessReview, AccessReviewCommand, ItemBatch, ItemCounts, ItemDecision, ItemState, ItemVerdict, Mailing,
-    ReviewDecision, ReviewEnding, ReviewId, ReviewItem, ReviewItemId, ReviewPath, ReviewPhase, ReviewSection,
-    ReviewSettings, ReviewStep, Reviewed,
+    AccessReview, AccessReviewCommand, CheckChange, CheckOutcome, CheckStep, FinalAccess, FinalCheck,
+    ItemBatch, ItemCounts, ItemDecision, ItemState, ItemVerdict, Mailing, RejectedGrant, ReviewDecision,
+    ReviewEnding, ReviewId, ReviewItem, ReviewItemId, ReviewPath, ReviewPhase, ReviewSection, ReviewSettings,
+    ReviewStep, Reviewed, SubjectSet,
 };
+use crate::credential::origin::AuthorSet;
 use crate::effective::{Grantor, Mfa, Source};
 use crate::mail::outbox::Notice;
 use crate::openid::client::ClientId;
@@ -61,6 +63,10 @@ pub(super) fn part() -> ReviewPart {
     ReviewPart::Item(item())
 }
 
+pub(super) fn trusted_authors() -> AuthorSet {
+    AuthorSet { principals: [holder()].into(), has_unknown: false }
+}
+
 pub(super) fn enum_lines(text: &mut String) {
     let path = ReviewPath {
         text: "path".to_owned(),
@@ -69,6 +75,15 @@ pub(super) fn enum_lines(text: &mut String) {
     };
     let section = ReviewSection { reviewed: Reviewed::Operator, name: "name".to_owned(), paths: vec![path] };
     let after = Some((Reviewed::Operator, holder()));
+    let check = FinalCheck { steps: 300, outcome: CheckOutcome::Checked(Timestamp(3)) };
+    let access = FinalAccess { held: SubjectSet(1 << 100), eligible: SubjectSet(2), accounts: SubjectSet(4) };
+    let batches = vec![ItemBatch { section: section.clone(), items: vec![item()] }];
+    let changes = [
+        CheckChange::Nothing,
+        CheckChange::AddItems(batches),
+        CheckChange::MoveItems(vec![(item_id(), ItemState::RemovalPending)]),
+        CheckChange::SetAccess(vec![(holder(), access)]),
+    ];
 
     let parts = [
         ReviewPart::Mark,
@@ -76,6 +91,15 @@ pub(super) fn enum_lines(text: &mut String) {
         ReviewPart::Section(section.clone()),
         ReviewPart::Tally(SectionTally { section: 300, reviewed: Reviewed::Operator, counts: COUNTS }),
         part(),
+        ReviewPart::Check(check),
+        ReviewPart::Access(access),
+        ReviewPart::Rejected(RejectedGrant {
+            review: REVIEW,
+            review_name: row().settings.name,
+            reviewed: Reviewed::Group(GROUP),
+            name: "name".to_owned(),
+            holder: holder(),
+        }),
     ];
     let steps = [
         ReviewStep::List { after: after.clone(), batches: vec![ItemBatch { section, items: vec![item()] }] },
@@ -85,6 +109,7 @@ pub(super) fn enum_lines(text: &mut String) {
         ReviewStep::Expire,
         ReviewStep::Settle(vec![item_id()]),
         ReviewStep::Seal { counts: COUNTS, sha256: "ab".to_owned() },
+        ReviewStep::Check(CheckStep { reached: check, change: CheckChange::Nothing }),
     ];
     let phases = [
         ReviewPhase::Listing(after),
@@ -100,7 +125,13 @@ pub(super) fn enum_lines(text: &mut String) {
     variants_of("ReviewPhase", &phases, text);
     variants_of(
         "Reviewed",
-        &[Reviewed::Group(GROUP), role, Reviewed::Application(client()), Reviewed::Operator],
+        &[
+            Reviewed::Group(GROUP),
+            role,
+            Reviewed::Application(client()),
+            Reviewed::Operator,
+            Reviewed::Everyone(client()),
+        ],
         text,
     );
     variants_of(
@@ -112,6 +143,12 @@ pub(super) fn enum_lines(text: &mut String) {
     variants_of("ReviewDecision", &variants::all::<ReviewDecision>(), text);
     variants_of("ReviewItemState", &ItemState::ALL, text);
     variants_of("ReviewedMfa", &variants::all::<Mfa>(), text);
+    variants_of("ReviewCheckChange", &changes, text);
+    variants_of(
+        "ReviewCheckOutcome",
+        &[CheckOutcome::Unfinished, check.outcome, CheckOutcome::Skipped],
+        text,
+    );
 }
 
 /// No time is [`at`]: these times must not move.

@@ -68,7 +68,7 @@ pub(super) fn protocol_changes() -> Vec<ProtocolChanges> {
     ]
 }
 
-pub(super) fn provider() -> Provider {
+pub(crate) fn provider() -> Provider {
     Provider {
         id: reference().id,
         uid: reference().uid,

@@ -292,6 +292,9 @@ pub(super) fn lines(text: &mut String) {
         UNROUTED_PROVIDER(b"id") = true;
         UNCHECKED_CREATIONS(b"id") = true;
         ARRIVED_AT(&[]) = sample::at();
+        TRUSTED_AUTHORS(b"id") = super::access_reviews::trusted_authors();
+        KEY_AUTHORS(b"path") = guards::machine_authors();
+        SELF_DECIDED_REQUEST(b"id") = ();
         WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);

@@ -348,6 +348,7 @@ fn a_migrated_password_stays_deleted_without_a_mark() {
         tables::LEVEL.put(&mut runner.rows, &[], &cluster_level).unwrap();
         for id in [ann, ben] {
             tables::LDAP_PASSWORD_VERSION.put(&mut runner.rows, account, &id, &1).unwrap();
+            tables::TRUSTED_AUTHORS.delete(&mut runner.rows, account, &id);
         }
         runner.play("back-up");
         tables::LDAP_PASSWORD_VERSION.put(&mut runner.rows, account, &ann, &2).unwrap();

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 use super::{Machine, MachineAuthors, MachineCredential, client_in};
+use crate::authority::Caller;
 use crate::credential::origin::{self, AuthorSet, sources};
 use crate::guard::Diff;
 use crate::openid::client::{self, ClientId, ClientKeys};
-use crate::rows::tables;
-use crate::{Context, Lifetime, Read, Rejection, ServiceId};
+use crate::rows::Table;
+use crate::rows::tables::{self, KEY_AUTHORS, MACHINE_AUTHORS};
+use crate::{Context, Lifetime, Read, Rejection, ServiceId, level};
 
 /// What a command has done to the credentials of one machine.
 pub(crate) struct MachineChange {
@@ -38,7 +40,18 @@ pub(crate) fn record_authors(context: &mut Context<'_>, changes: &[MachineChange
     }
 
     let caller = origin::of_caller(context)?;
-    changes.iter().try_for_each(|change| change.record(context, &caller))
+    for change in changes {
+        change.record(context, &caller)?;
+    }
+    if context.level < level::INDEPENDENCE {
+        return Ok(());
+    }
+
+    let mut holders = AuthorSet::default();
+    if let Caller::SignedIn { principal, .. } = *context.caller {
+        holders = origin::with_key_holders(context, principal)?;
+    }
+    changes.iter().try_for_each(|change| change.record_key_authors(context, &holders))
 }
 
 fn find_in_services(diff: &Diff<'_>) -> Result<Vec<MachineChange>, Rejection> {
@@ -123,17 +136,45 @@ fn share_key(old: &ClientKeys, new: &ClientKeys) -> bool {
 
 impl MachineChange {
     fn record(&self, context: &mut Context<'_>, caller: &AuthorSet) -> Result<(), Rejection> {
-        let mut authors = MachineAuthors::NONE;
-        if let Some(before) = &self.before {
-            authors = before.read_stored(context.rows, context.account, context.at)?;
-            before.store(context, &MachineAuthors::NONE)?;
-        }
+        let earlier = self.take_authors(&MACHINE_AUTHORS, context)?;
         let Some(machine) = &self.after else { return Ok(()) };
 
         if let Some(id) = machine.client().filter(|_| !self.written.is_empty()) {
             sources::record_client_author(context, id)?;
         }
 
+        let authors = self.add_caller(context, machine, earlier, caller)?;
+        machine.store(&MACHINE_AUTHORS, context, &authors)
+    }
+
+    fn record_key_authors(&self, context: &mut Context<'_>, caller: &AuthorSet) -> Result<(), Rejection> {
+        let earlier = self.take_authors(&KEY_AUTHORS, context)?;
+        let Some(machine) = &self.after else { return Ok(()) };
+
+        let authors = self.add_caller(context, machine, earlier, caller)?;
+        machine.store(&KEY_AUTHORS, context, &authors.without_unnamed())
+    }
+
+    /// Deletes the row, because its key may change.
+    fn take_authors(
+        &self,
+        table: &Table<MachineAuthors>,
+        context: &mut Context<'_>,
+    ) -> Result<MachineAuthors, Rejection> {
+        let Some(before) = &self.before else { return Ok(MachineAuthors::NONE) };
+
+        let authors = before.read_stored(table, context.rows, context.account, context.at)?;
+        before.store(table, context, &MachineAuthors::NONE)?;
+        Ok(authors)
+    }
+
+    fn add_caller(
+        &self,
+        context: &Context<'_>,
+        machine: &Machine,
+        mut authors: MachineAuthors,
+        caller: &AuthorSet,
+    ) -> Result<MachineAuthors, Rejection> {
         let mut former = std::mem::take(&mut authors.by_credential);
         for credential in machine.list_credentials(context.rows, context.account, context.at)? {
             let is_written = self.written.contains(&credential);
@@ -155,6 +196,6 @@ impl MachineChange {
                 authors.tokens_until = context.at.plus(TOKEN_LIFETIME);
             }
         }
-        machine.store(context, &authors)
+        Ok(authors)
     }
 }

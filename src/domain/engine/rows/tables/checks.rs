@@ -1,5 +1,6 @@
 //! Whether a cluster of a given level can decode a value, for the types that got new variants after their table.
 
+use crate::access_review::store::ReviewPart;
 use crate::credential::{Cause, LastingRevocation};
 use crate::ldap::app_password::AppPassword;
 use crate::level::{CLIENT_SESSIONS, GUARDS, LATIN_NAMES, REVOKED_MIGRATIONS};
@@ -75,6 +76,11 @@ pub(super) fn is_purge(value: &[u8], level: u32) -> bool {
     from_bytes::<purge::Task>(value).is_ok_and(|task| {
         level >= REVOKED_MIGRATIONS || !matches!(task.purge, purge::Purge::MigratedPasswords(_))
     })
+}
+
+/// And to the parts of reviews.
+pub(super) fn is_review_part(value: &[u8], level: u32) -> bool {
+    from_bytes::<ReviewPart>(value).is_ok_and(|part| part.level() <= level)
 }
 
 /// And to the contents of emails.

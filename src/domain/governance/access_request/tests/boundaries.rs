@@ -110,6 +110,45 @@ fn a_service_account_approves_for_all_but_the_author_of_its_key() {
 }
 
 #[test]
+fn the_key_of_a_holder_of_everything_approves_her_request_only_if_nobody_else_can() {
+    for has_manager in [true, false] {
+        let mut world = World::new();
+        world.run(with_approval(WIKI));
+        if has_manager {
+            world.run(manage(&[WIKI]));
+        }
+        let id = ServiceId::new(FRESH);
+        let key = NewApiKey { id: ApiKeyId::new(FRESH), hash: HASH, label: None, lifetime: DAY };
+        let name = UserName::parse("approver").unwrap();
+        let new = NewServiceAccount { id, name, roles: vec![role("owner")], key, client: None };
+        world.send(ROOT, Action::CreateServiceAccount(new)).unwrap();
+
+        let session = SessionId::new(FRESH);
+        let proof = Proof::ApiKey { hash: HASH };
+        let new = NewSession {
+            id: session,
+            proof,
+            refresh: NewRefresh::None,
+            lifetime: HOUR,
+            grant: Grant::native(HOUR),
+        };
+        world.execute(Actor::Anonymous, Action::OpenSession(new)).unwrap();
+        let by = Actor::SignedIn { principal: Principal::Service(id), session };
+
+        let own = world.request(ROOT, WIKI).unwrap();
+        let expected = if has_manager { Err(decision::dependent_approver()) } else { Ok(Reply::Done) };
+        assert_eq!(world.execute(by.clone(), approval(own)), expected);
+
+        let other = world.request(ANN, WIKI).unwrap();
+        world.execute(by, approval(other)).unwrap();
+        assert_eq!(
+            [own, other].map(|one| is_self_decided(&world.rows, acme(), one.id)),
+            [!has_manager, false]
+        );
+    }
+}
+
+#[test]
 fn a_delegated_token_approves_neither_for_its_user_nor_for_the_author_of_its_client() {
     let mut world = World::with_manager("iam:clients:write");
     let new = NewClient {

@@ -3,6 +3,7 @@
 use super::{Facts, Value};
 use crate::access_policy::{AccessPolicy, Applications, Network, Requirement};
 use crate::access_request::{Eligible, RequestSettings};
+use crate::access_review::ReviewSettings;
 use crate::binding::Validity;
 use crate::delegation::Manages;
 use crate::directory::Directory;
@@ -69,6 +70,17 @@ impl Facts {
                 facts.with_list("eligible", groups.iter().map(|id| format!("group/{id}")))
             }
         }
+    }
+
+    pub(in crate::governance::audit) fn of_review(settings: &ReviewSettings) -> Self {
+        let ReviewSettings { name, applications, groups, administrators, due_at, undecided } = settings;
+        Self::default()
+            .with("name", name)
+            .with_list("applications", applications.iter().map(|id| format!("client/{id}")))
+            .with_list("groups", groups.iter().map(|id| format!("group/{id}")))
+            .with_flag("administrators", *administrators)
+            .with_value("due_at", Some(Value::time(*due_at)))
+            .with("undecided", undecided.name())
     }
 
     pub(in crate::governance::audit) fn of_network(network: &Network) -> Self {

@@ -49,7 +49,7 @@ const KEPT: &[(&[Deleted], &str, &str)] = &[
     (
         &[Service],
         "The row is that of a client, which outlives the service account that it acts as.",
-        "MACHINE_AUTHORS",
+        "MACHINE_AUTHORS KEY_AUTHORS",
     ),
     (&[Client, Group], "The row expires by itself.", "CLIENT_CUTOFF SIGN_IN_TERMS OPENID_EXPIRY CLAIM_MARK"),
     (&[User], "A restore may bring the user back, with the same factors.", "UNCONFIRMED_MFA"),

@@ -1,0 +1,89 @@
+//! Tests who may decide about a principal whose credentials they have set, or who has set theirs.
+
+use proptest::prelude::*;
+
+use super::*;
+use crate::credential::CredentialCommand;
+
+const SECOND_ADMIN: u8 = 5;
+
+impl World {
+    fn is_self_decided(&self, reviewed: &Reviewed, holder: Principal) -> bool {
+        read_notes(&self.rows, ACCOUNT, REVIEW, self.item_id(reviewed, holder)).unwrap().is_self_decided
+    }
+}
+
+fn administrators() -> ReviewSettings {
+    ReviewSettings { administrators: true, ..of_teams(&[]) }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(32) })]
+
+    /// The administrator holds the key, which a chain of service accounts may have created.
+    #[test]
+    fn no_decision_between_a_key_and_its_holder_passes_for_independent(
+        hops in 0..3_u8,
+        has_colleague in any::<bool>(),
+        is_key_deciding in any::<bool>(),
+    ) {
+        let mut world = World::new();
+        if has_colleague {
+            world.add_user(SECOND_ADMIN, &["admin"]);
+        }
+        let mut key = signed_in(ADMIN);
+        for number in 0..=hops {
+            key = world.add_numbered_service(number, key, &["admin"]);
+        }
+        let Actor::SignedIn { principal: robot, .. } = key else { unreachable!() };
+        world.start(administrators());
+
+        let reviewed = Reviewed::Role(role("admin"));
+        let (by, decider, holder) =
+            if is_key_deciding { (key, robot, person(ADMIN)) } else { (signed_in(ADMIN), person(ADMIN), robot) };
+        let reviewer = Reviewer::of_principal(&world.rows, ACCOUNT, decider, world.now).unwrap();
+        let is_listed = reviewer.list_items(REVIEW, None, None, 99).unwrap().contains(&world.item_id(&reviewed, holder));
+        drop(reviewer);
+
+        let decided = world.decide_by(by, &reviewed, holder, Keep);
+        prop_assert_eq!(matches!(decided, Err(Rejection::Forbidden(_))), has_colleague);
+        prop_assert_eq!((is_listed, world.is_self_decided(&reviewed, holder)), (!has_colleague, !has_colleague));
+    }
+}
+
+#[test]
+fn an_administrator_does_not_keep_the_role_of_her_own_service_account() {
+    let mut world = World::new();
+    let held = ["iam:service-accounts:write", "iam:roles:assign"];
+    let permissions = held.map(|one| Permission::parse(one).unwrap()).into();
+    world.run(Action::CreateRole(NewRole { name: role("ops"), description: None, permissions }));
+    world.run(Action::AssignRole { principal: person(ANN), role: role("ops") });
+    let robot = world.add_service(signed_in(ANN), &["ops"]);
+    world.start(administrators());
+
+    let reviewed = Reviewed::Role(role("ops"));
+    assert!(matches!(world.decide_by(signed_in(ANN), &reviewed, robot, Keep), Err(Rejection::Forbidden(_))));
+    world.decide_by(signed_in(ADMIN), &reviewed, robot, Keep).unwrap();
+    assert!(!world.is_self_decided(&reviewed, robot));
+}
+
+#[test]
+fn a_password_from_a_holder_of_everything_is_recorded_until_somebody_else_confirms_it() {
+    const HIRE: u8 = 6;
+    for (confirmer, is_self) in [(None, true), (Some(ADMIN), true), (Some(SECOND_ADMIN), false)] {
+        let mut world = World::new();
+        world.add_user(SECOND_ADMIN, &["admin"]);
+        world.add_user_by(signed_in(ADMIN), HIRE, &["admin"]);
+        if let Some(who) = confirmer {
+            let confirmation = CredentialCommand::Confirm(person(HIRE));
+            world.execute(signed_in(who), Action::Credential(confirmation)).unwrap();
+        }
+        world.start(administrators());
+
+        let reviewed = Reviewed::Role(role("admin"));
+        for (who, holder) in [(HIRE, ADMIN), (ADMIN, HIRE)] {
+            world.decide_by(signed_in(who), &reviewed, person(holder), Keep).unwrap();
+            assert_eq!(world.is_self_decided(&reviewed, person(holder)), is_self, "{confirmer:?} {who}");
+        }
+    }
+}
