@@ -1,10 +1,11 @@
-//! `conclave account`: creates and lists accounts, sets their slugs, reopens a closed one, and helps administrators who are
-//! locked out.
+//! `conclave account`: creates and lists accounts, sets their slugs, suspends, closes and reopens them, and helps
+//! administrators who are locked out.
 
 use clap::{ArgGroup, Subcommand};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::account_states::{self, AccountsArgs};
 use super::tenant_tokens::{self, TenantTokenCommand};
 use super::terminal::printable;
 use super::{Failure, PlaceArgs, operator, say, secret_input};
@@ -55,7 +56,19 @@ pub(super) enum AccountCommand {
         #[arg(long, group = "change", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
         main: Option<bool>,
     },
-    /// Reopen an account with all its data, within 30 days after its root user has closed it.
+    /// Suspend an account: nobody can sign in, no token is valid, and no email is sent. It keeps its data.
+    Suspend(AccountsArgs),
+    /// Resume a suspended account. Its users must sign in again.
+    Resume(AccountsArgs),
+    /// Close an account. It can be reopened for 30 days.
+    Close {
+        #[command(flatten)]
+        accounts: AccountsArgs,
+        /// Do not ask for confirmation.
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Reopen an account with all its data, within 30 days after it was closed.
     Reopen {
         #[command(flatten)]
         place: PlaceArgs,
@@ -101,6 +114,9 @@ impl AccountCommand {
             | Self::ResetFactors { place, .. }
             | Self::SuspendPolicies { place, .. }
             | Self::PasswordLink { place, .. } => place,
+            Self::Suspend(accounts) | Self::Resume(accounts) | Self::Close { accounts, .. } => {
+                &accounts.place
+            }
             Self::Token(command) => command.place(),
         }
     }
@@ -171,6 +187,9 @@ pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(),
             let response = operator::send(config, "PATCH", &path_of(account, "")?, Some(&body)).await?;
             print_table(&[operator::read(&response)?]);
         }
+        AccountCommand::Suspend(accounts) => account_states::change(config, accounts, "suspend").await?,
+        AccountCommand::Resume(accounts) => account_states::change(config, accounts, "resume").await?,
+        AccountCommand::Close { accounts, yes } => account_states::close(config, accounts, *yes).await?,
         AccountCommand::Reopen { account, email, password_stdin, .. } => {
             let path = path_of(account, "/reopen")?;
             let password = password_stdin.then(|| secret_input::from_stdin("password")).transpose()?;
@@ -221,15 +240,16 @@ async fn list(config: &Config, as_json: bool) -> Result<(), Failure> {
 fn print_table(accounts: &[Account]) {
     let width =
         accounts.iter().filter_map(|account| account.slug.as_ref()).map(String::len).fold(4, usize::max);
-    say(&format!("{:12}  {:width$}  {:10}  {:6}  {:4}  NAME", "ID", "SLUG", "OWNER", "STATE", "MAIN"));
+    let states = accounts.iter().map(|account| account.state.len()).fold(6, usize::max);
+    say(&format!("{:12}  {:width$}  {:10}  {:states$}  {:4}  NAME", "ID", "SLUG", "OWNER", "STATE", "MAIN"));
     for Account { id, slug, name, main, owner, state } in accounts {
         let (slug, name) = (slug.as_deref().unwrap_or("-"), printable(name.as_deref().unwrap_or("-")));
         let main = if *main { "yes" } else { "-" };
-        say(&format!("{id:12}  {slug:width$}  {owner:10}  {state:6}  {main:4}  {name}"));
+        say(&format!("{id:12}  {slug:width$}  {owner:10}  {state:states$}  {main:4}  {name}"));
     }
 }
 
-fn path_of(account: &str, rest: &str) -> Result<String, Failure> {
+pub(super) fn path_of(account: &str, rest: &str) -> Result<String, Failure> {
     if AccountId::parse(account).is_err() && Slug::parse(account).is_err() && account != slug::MAIN {
         return Err("name the account by its ID, which has 12 digits, or by its slug".into());
     }

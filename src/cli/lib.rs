@@ -7,6 +7,7 @@
 //! - No flag for a secret: every user of a machine can see command lines.
 
 mod account;
+mod account_states;
 mod admin;
 pub mod ask;
 mod audit;

@@ -1,6 +1,7 @@
 //! `/console/cluster`: the nodes, accounts and settings of the cluster, for operators. Operators are users of the account `default`, but these pages belong to no
 //! account.
 
+mod account_states;
 mod accounts;
 mod commands;
 mod data_loss;
@@ -24,6 +25,7 @@ use crate::api::call::Call;
 use crate::api::openid::not_configured;
 use crate::api::{Api, Route};
 use crate::app::openid::assurance::Assurance;
+use crate::app::read_budget::BudgetClass;
 use crate::app::sign_up::Exposure;
 use crate::app::{Failure, Request};
 use crate::domain::authority::permission;
@@ -58,9 +60,25 @@ pub(super) fn routes() -> Vec<Route> {
         page!(GET "/console/cluster/accounts/{id}", operator => accounts::edit, id),
         page!(POST "/console/cluster/accounts/{id}", operator => accounts::update, id),
         page!(POST "/console/cluster/accounts/{id}/reopen", operator => accounts::reopen, id),
+        page!(GET "/console/cluster/accounts/{id}/suspend", operator => account_states::ask_about_one, id, "suspend"),
+        page!(POST "/console/cluster/accounts/{id}/suspend", operator => account_states::change_one, id, "suspend"),
+        page!(POST "/console/cluster/accounts/{id}/resume", operator => account_states::change_one, id, "resume"),
+        page!(GET "/console/cluster/accounts/{id}/close", operator => account_states::ask_about_one, id, "close"),
+        page!(POST "/console/cluster/accounts/{id}/close", operator => account_states::change_one, id, "close"),
         page!(GET "/console/cluster/new-tenant-token", operator => tenant_tokens::show_form),
         page!(POST "/console/cluster/new-tenant-token", operator => tenant_tokens::create),
         page!(POST "/console/cluster/tenant-tokens/{id}/revoke", operator => tenant_tokens::revoke, id),
+        page!(GET "/console/cluster/tenant-tokens/{id}", operator => tenant_tokens::show, id).budget(BudgetClass::LargeRead),
+        page!(POST "/console/cluster/tenant-tokens/{id}", operator => tenant_tokens::set_quota, id),
+        page!(GET "/console/cluster/tenant-tokens/{id}/suspend", operator => account_states::ask_about_all, id, "suspend"),
+        page!(POST "/console/cluster/tenant-tokens/{id}/suspend", operator => account_states::change_all, id, "suspend")
+            .budget(BudgetClass::LargeWrite),
+        page!(GET "/console/cluster/tenant-tokens/{id}/resume", operator => account_states::ask_about_all, id, "resume"),
+        page!(POST "/console/cluster/tenant-tokens/{id}/resume", operator => account_states::change_all, id, "resume")
+            .budget(BudgetClass::LargeWrite),
+        page!(GET "/console/cluster/tenant-tokens/{id}/close", operator => account_states::ask_about_all, id, "close"),
+        page!(POST "/console/cluster/tenant-tokens/{id}/close", operator => account_states::change_all, id, "close")
+            .budget(BudgetClass::LargeWrite),
         page!(GET "/console/cluster/settings", operator => settings::show),
         page!(POST "/console/cluster/settings/sign-up", operator => settings::set_sign_up),
         page!(POST "/console/cluster/settings/url", operator => settings::set_url),

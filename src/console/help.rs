@@ -88,6 +88,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("/cluster/accounts", "docs/administer/accounts.md"),
     ("/cluster/new-account", "docs/administer/accounts.md"),
     ("/cluster/new-tenant-token", "docs/administer/accounts.md"),
+    ("/cluster/tenant-tokens", "docs/administer/accounts.md"),
     ("/cluster/backups", "docs/operate/backups.md"),
     ("/cluster/mail", "docs/operate/smtp.md"),
     ("/cluster/audit", "docs/operate/operators.md"),

@@ -7,6 +7,7 @@ mod ldap;
 mod mapping;
 mod saml;
 mod sections;
+mod unlinked;
 
 use askama::Template;
 
@@ -24,8 +25,8 @@ use crate::app::federation::redirect_uri;
 use crate::app::permit::ReadSettings;
 use crate::domain::authority::permission;
 use crate::domain::federation::{
-    FederationCommand, Protocol, Provider, ProviderChanges, ProviderId, count_mapped_members, failure,
-    identity, provider, routing,
+    Enforcement, FederationCommand, Protocol, Provider, ProviderChanges, ProviderId, count_mapped_members,
+    enforcement, failure, identity, provider, routing,
 };
 use crate::domain::{Action, Label, Lifetime, Stored};
 use crate::http::problem::Problem;
@@ -82,6 +83,7 @@ struct ProviderPage {
     creates_anyone: bool,
     /// The heading and the text of each reason why users may not get through.
     obstacles: Vec<(&'static str, &'static str)>,
+    unlinked: Option<unlinked::UnlinkedUsers>,
     /// Whether the test that has just run succeeded, and what it found.
     tested: Option<(bool, String)>,
     created: Moment,
@@ -171,6 +173,7 @@ async fn test(page: &Page<'_>) -> Answer {
 async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String)>) -> Answer {
     let saml = saml::SamlPanels::new(page, provider).await?;
     let is_hidden = routing::is_hidden(page.view, page.account, provider.uid);
+    let enforcement = enforcement::of(page.view, page.account, provider.uid)?;
     let frame = Frame::new(page, Section::Providers, provider.name.to_string())?;
     page.show(&ProviderPage {
         sync: ldap::SyncPanel::new(page, &frame, provider)?,
@@ -179,9 +182,10 @@ async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String
         summary: Summary::new(page, provider)?,
         redirect_uri: redirect_uri(page.issuer, provider.id.as_str()),
         connection: connection(provider),
-        rules: provider
-            .ldap()
-            .map_or_else(|| rules(provider, is_hidden), |settings| ldap::rules(provider, settings)),
+        rules: provider.ldap().map_or_else(
+            || rules(provider, is_hidden, &enforcement),
+            |settings| ldap::rules(provider, settings),
+        ),
         mapped: mapping::named(page, page.view, provider)?,
         creates_anyone: provider.creates_anyone(),
         obstacles: list_obstacles(
@@ -189,6 +193,7 @@ async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String
             is_hidden,
             routing::is_routed(page.view, page.account, provider)?,
         ),
+        unlinked: unlinked::UnlinkedUsers::new(page, provider, &enforcement)?,
         tested,
         created: Moment::new(provider.created_at, page.now()),
         saml,
@@ -238,18 +243,27 @@ fn list_obstacles(
     obstacles
 }
 
-fn rules(provider: &Provider, is_hidden: bool) -> Vec<(&'static str, String)> {
+fn rules(provider: &Provider, is_hidden: bool, enforcement: &Enforcement) -> Vec<(&'static str, String)> {
     let either = |is_on: bool, on: &str, off: &str| if is_on { on } else { off }.to_owned();
     let link = fields::LINK_POLICIES.iter().find(|(name, _)| *name == provider.link.name());
+    let bound = if enforcement.covers_domains && !provider.domains.is_empty() {
+        "Linked users, and everybody in its domains, sign in only there"
+    } else {
+        "Linked users sign in only there"
+    };
     let mut rules = vec![
         ("Domains", listed(&provider.domains, "Any")),
         ("JIT provisioning", either(provider.creates_users, "The first sign-in creates a user", "Off")),
         ("Linking", link.map(|(_, label)| (*label).to_owned()).unwrap_or_default()),
         ("Names", either(provider.updates_profile, "Updated at each sign-in", "Not updated")),
         ("MFA", either(provider.trusts_mfa, "The provider's MFA counts", "Verified here")),
-        ("Enforce SSO", either(provider.is_exclusive, "Its users sign in only there", "No")),
+        ("Enforce SSO", either(provider.is_exclusive, bound, "No")),
         ("Sign-in page", either(is_hidden, "Hidden", "Has a button")),
     ];
+    if provider.is_exclusive && !enforcement.exempt.is_empty() {
+        let exempt: Vec<_> = enforcement.exempt.iter().map(ToString::to_string).collect();
+        rules.push(("Exempt from SSO", exempt.join(", ")));
+    }
     if let Some(entra) = provider.entra() {
         rules.insert(0, ("Tenants", listed(&entra.tenants, "")));
     }

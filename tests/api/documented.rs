@@ -372,6 +372,15 @@ async fn operators(asker: &mut Asker<'_>) {
     asker.example_of("POST /v1/cluster/accounts", &[], 409).await;
     asker.example_of("PATCH /v1/cluster/accounts/{account}", &[], 200).await;
     asker.ask("PATCH /v1/cluster/accounts/{account}", &[], Some(json!({"slug": "logistics"})), 409).await;
+    let own = std::mem::replace(&mut asker.account, "logistics".to_owned());
+    for route in [
+        "POST /v1/cluster/accounts/{account}/suspend",
+        "POST /v1/cluster/accounts/{account}/resume",
+        "POST /v1/cluster/accounts/{account}/close",
+    ] {
+        asker.ask(route, &[], None, 200).await;
+    }
+    asker.account = own;
     nodes::ask_all(asker).await;
 }
 

@@ -436,7 +436,7 @@ impl Things {
                 "disable" | "enable" | "signing-keys" | "reload" | "restore" | "promote" | "demote"
                 | "rotate" | "secrets" | "rotate-keys" | "recovery-codes" | "reset" | "reset-factors"
                 | "suspend-policies" | "imports" | "stop" | "test" | "retry" | "options" | "password-link"
-                | "secret" | "recover" | "close" | "repeat",
+                | "secret" | "recover" | "close" | "repeat" | "suspend" | "resume",
             )
             | ("PUT", "{role}" | "deletion") => return None,
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,
@@ -456,6 +456,7 @@ impl Things {
             ("POST", "replace") => json!({"with": 1}),
             ("POST", "step-down") => json!({"to": ABSENT}),
             ("POST", "tenant-tokens") => json!({"name": name, "expires_in_s": 60}),
+            ("PATCH", "{token}") => json!({"max_accounts": 1}),
             ("POST", "join-tokens") => json!({"expires_in_s": 60}),
             ("POST", "SignUpAsRootUser" | "signUpAsRootUser" | "accounts") => {
                 json!({"email": email, "password": PASSWORD})

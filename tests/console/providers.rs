@@ -132,3 +132,44 @@ async fn an_identity_is_linked_and_removed() {
         .says("linked an identity at")
         .says("removed the identity of");
 }
+
+#[tokio::test]
+async fn enforced_sso_covers_whole_domains_unless_a_program_has_set_it_up() {
+    const WARNING: &str = "SSO is not enforced for users who have never signed in";
+
+    let world = World::new();
+    let account = world.account().await;
+    for (name, domain) in [("ann", "acme.test"), ("bo", "globex.test")] {
+        let user = json!({"name": name, "email": format!("{name}@{domain}"), "password": PASSWORD});
+        account.send(&world, 0, "POST", "/users", user).await.is(201);
+    }
+    let by_program = settings("acme", &json!({"exclusive": true, "domains": ["acme.test"]}));
+    account.send(&world, 0, "POST", "/identity-providers", by_program).await.is(201);
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+
+    let form = ada.get("/identity-providers/acme/edit").await.form("/edit");
+    form.with(&[("name", "Acme")]).submit(&mut ada).await.says(WARNING).says("ann@acme.test");
+    account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
+
+    let form = ada.get("/identity-providers/acme/edit").await.form("/edit");
+    let saved = form.with(&[("enforce_for_domains", "true")]).submit(&mut ada).await.says("Not linked yet");
+    assert!(!saved.text.contains(WARNING));
+    account.sign_in(&world, 1, "ann", PASSWORD).await.is(401);
+
+    let form = ada.get("/identity-providers/acme/edit").await.form("/edit");
+    form.clone().with(&[("exempt_emails", "ann")]).submit(&mut ada).await.answers(422, "email addresses");
+    form.with(&[("exempt_emails", "ann@acme.test")]).submit(&mut ada).await.says("Exempt from SSO");
+    account.sign_in(&world, 1, "ann", PASSWORD).await.is(200);
+
+    // Turning it on in the console is enough, also for a provider that a program has created.
+    let by_program = settings("globex", &json!({"domains": ["globex.test"]}));
+    account.send(&world, 0, "POST", "/identity-providers", by_program).await.is(201);
+    let form = ada.get("/identity-providers/globex/edit").await.form("/edit");
+    form.with(&[("exclusive", "true")]).submit(&mut ada).await.says("everybody in its domains");
+    account.sign_in(&world, 1, "bo", PASSWORD).await.is(401);
+
+    let form = ada.get("/new-identity-provider?type=google").await.form("/google");
+    let typed =
+        [("client_id", "c"), ("client_secret", "s"), ("domains", "third.test"), ("exclusive", "true")];
+    form.with(&typed).submit(&mut ada).await.says("everybody in its domains");
+}

@@ -24,6 +24,7 @@ mod keycloak;
 mod leavers;
 mod libraries;
 mod lists;
+mod lost_phone;
 mod mails;
 mod mappings;
 mod metadata;

@@ -73,7 +73,7 @@ impl Realm {
     }
 }
 
-fn read_operator_token(cluster: &Own) -> String {
+pub(super) fn read_operator_token(cluster: &Own) -> String {
     Kek::read_file(&cluster.data(0).with_file_name("conclave.kek")).unwrap().operator_token().expose().clone()
 }
 
@@ -87,7 +87,7 @@ fn read_fragment(url: &str, name: &str) -> String {
     all_pairs(url.split_once('#').unwrap().1).into_iter().find(|pair| pair.0 == name).unwrap().1
 }
 
-async fn receive_logout(listener: &TcpListener) -> Value {
+pub(super) async fn receive_logout(listener: &TcpListener) -> Value {
     let mut stream = BufReader::new(listener.accept().await.unwrap().0);
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {

@@ -67,6 +67,10 @@ const EVENTS: &[Event] = &[
     Event::new("account.restore-rows", "Part of a backup restored", "building")
         .target("restore/ID")
         .done("{actor} uploaded a part of a backup"),
+    Event::new("account.resume", "Account resumed", "building")
+        .done("{actor} resumed the account"),
+    Event::new("account.suspend", "Account suspended", "building")
+        .done("{actor} suspended the account"),
     Event::new("account.update", "Slug or main account changed", "building")
         .target("slug fernway")
         .done("{actor} changed the account: {target} | {actor} changed the account")

@@ -109,6 +109,9 @@ const EVENTS: &[Event] = &[
     Event::new("tenant-token.revoke", "Tenant creation token revoked", "key")
         .target("signup-service (ID)")
         .done("{actor} revoked the tenant creation token {target}"),
+    Event::new("tenant-token.set-quota", "Quota of a tenant creation token set", "key")
+        .target("ID to 100")
+        .done("{actor} set the quota of the tenant creation token {target}"),
     Event::new("tenant-token.use", "Tenant creation token used", "key")
         .target("123456789012 with the token signup-service (ID)")
         .done("A program created the account {target}"),

@@ -17,7 +17,7 @@ use crate::app::passwords::WantedPassword;
 use crate::auth::keys::Jwks;
 use crate::call::bad_id;
 use crate::docs::{BodySchema, Contract};
-use crate::domain::account::{self, Account, AccountState};
+use crate::domain::account::{self, Account};
 use crate::domain::{
     AccountId, Email, Label, Read, Rejection, Resource, Stored, UserId, UserName, slug, user,
 };
@@ -118,7 +118,7 @@ struct AccountView {
     root: Option<String>,
     /// The `iss` claim of the account's tokens from `/v1`.
     issuer: String,
-    /// `open` or `closed`.
+    /// `open`, `suspended` or `closed`.
     state: &'static str,
     /// When it was created (RFC 3339).
     created_at: Rfc3339,
@@ -126,10 +126,7 @@ struct AccountView {
 
 impl AccountView {
     fn new(api: &Api, rows: &dyn Read, account: &Account) -> Result<Self, Rejection> {
-        let state = match account.state {
-            AccountState::Open | AccountState::Reopened { .. } => "open",
-            AccountState::Closed { .. } => "closed",
-        };
+        let state = account.state.name();
         Ok(Self {
             id: account.id.to_string(),
             slug: slug::of(rows, account.id)?.map(SlugText::new),

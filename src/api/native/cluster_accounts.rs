@@ -12,8 +12,8 @@ use crate::domain::openid::settings;
 use crate::domain::rows::Ungated;
 use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
-use crate::domain::{AccountId, Read, Rejection};
-use crate::fields::{EmailText, LabelText, PasswordText, Rfc3339, SlugText, UserNameText};
+use crate::domain::{AccountId, Read, Rejection, tenant_token};
+use crate::fields::{EmailText, LabelText, PasswordText, Rfc3339, SlugText, UserNameText, UuidText};
 use crate::handler::{Created, Json, Listed, Query, Shown};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -28,7 +28,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about("The list is paginated. A closed account can be reopened for 30 days."),
         route!(POST "/v1/cluster/accounts" => create)
             .write("createAccountAsOperator", "Creates an account with its root user")
-            .about("Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.")
+            .about("Also accepts a tenant creation token, up to its quota. Works while tenant creation is closed, and has no rate limit.")
             .example(
                 json!({"email": "it@example.com", "password": "a long and unusual sentence", "slug": "logistics"}),
             )
@@ -43,7 +43,7 @@ pub(super) fn operations() -> Vec<Operation> {
 
 /// An account as an operator sees it.
 #[derive(Serialize, ToSchema)]
-struct ListedAccount {
+pub(super) struct ListedAccount {
     /// The account ID: 12 digits.
     id: String,
     /// The name that works in URLs in place of the ID.
@@ -55,8 +55,12 @@ struct ListedAccount {
     /// Who has all permissions in it: the user `root`, the holder of the account's key (`key_holder`), or, in the default
     /// account, its administrators (`cluster`).
     owner: &'static str,
-    /// `open` or `closed`.
+    /// `open`, `suspended` or `closed`.
     state: &'static str,
+    /// The ID of the tenant creation token that has created it, if that is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    tenant_token: Option<UuidText>,
     /// When the account was created.
     created_at: Rfc3339,
 }
@@ -92,7 +96,7 @@ struct AccountPatch {
 }
 
 impl ListedAccount {
-    fn new(rows: &dyn Read, account: &Account) -> Result<Self, Rejection> {
+    pub(super) fn new(rows: &dyn Read, account: &Account) -> Result<Self, Rejection> {
         // The list also shows accounts that are being restored.
         let brand = settings::brand(&Ungated(rows), account.id)?;
         Ok(Self {
@@ -105,7 +109,8 @@ impl ListedAccount {
                 Owner::KeyHolder => "key_holder",
                 Owner::Cluster { .. } => "cluster",
             },
-            state: if account.is_open() { "open" } else { "closed" },
+            state: account.state.name(),
+            tenant_token: tenant_token::of_account(rows, account.id)?.map(|id| UuidText::new(id.0)),
             created_at: Rfc3339::from(account.created_at),
         })
     }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
 use super::{Api, Operation, route};
 use crate::app::permit::ReadUsers;
@@ -12,7 +12,7 @@ use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
 use crate::domain::named::is_for_good;
 use crate::domain::{Action, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId};
 use crate::fields::{LabelText, PasswordText, Rfc3339, UuidText};
-use crate::handler::{Issued, Json, Listed, NoContent, OptionalJson, Shown};
+use crate::handler::{Issued, Json, Listed, NoContent, OptionalJson, Query, Shown};
 use crate::http::problem::Problem;
 use crate::names::given;
 use crate::signed::{AnyWriter, OrOwn, ReaderOf, Varied, WriteUsers, Writer};
@@ -29,7 +29,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(
                 "Without an authenticator app, phone or security key, the password is enough to sign in, even if there \
                  is a passkey, unless the account requires MFA. Removing the last factor also deletes the \
-                 recovery codes.",
+                 recovery codes. A lost device stays signed in, unless you send `sign_out=true`.",
             ),
         route!(POST "/v1/accounts/{account}/users/{user}/factors/totp" => add_totp, user)
             .write("addAuthenticatorApp", "Enrolls an authenticator app (TOTP) for MFA")
@@ -160,6 +160,15 @@ struct Confirmation {
     code: PasswordText,
 }
 
+// Unknown parameters are ignored, as in the releases in which this route had none.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct RemovalQuery {
+    /// Also signs the user out everywhere but in the caller's own session. That includes applications and their offline refresh
+    /// tokens. For another user, it requires `iam:sessions:end`. Default: `false`.
+    sign_out: Option<bool>,
+}
+
 async fn list(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Listed<FactorView>, Problem> {
     let ReaderOf { signed, about, permit } = &by;
     let Principal::User(user) = about else { return Err(bad_id()) };
@@ -196,11 +205,17 @@ async fn rename(
     shown(&by.caller, user, factor, &done)
 }
 
-async fn remove(by: Writer<OrOwn<WriteUsers>>, text: &str, factor: &str) -> Result<NoContent, Problem> {
+async fn remove(
+    by: Writer<OrOwn<WriteUsers>>,
+    text: &str,
+    factor: &str,
+    query: Query<'_, RemovalQuery>,
+) -> Result<NoContent, Problem> {
     let factor = factor_id(factor)?;
     let user = named(&by, text).await?;
+    let signs_out = query.parse()?.sign_out.unwrap_or_default();
 
-    let action = Action::Factor(FactorCommand::Remove { user, factor });
+    let action = factor::removal(user, factor, signs_out, by.caller.session());
     Ok(NoContent(by.execute(action).await?.revision))
 }
 

@@ -7,6 +7,7 @@ pub mod access_policies;
 mod access_preview;
 pub mod access_requests;
 pub mod access_reviews;
+mod account_states;
 mod accounts;
 mod admins;
 mod alerts;
@@ -330,6 +331,7 @@ fn cluster_operations() -> Vec<Operation> {
         tenant_tokens::operations(),
         admins::operations(),
         operators::operations(),
+        account_states::operations(),
         reopening::operations(),
         backups::operations(),
         backup_target::operations(),

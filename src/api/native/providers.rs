@@ -21,7 +21,8 @@ use crate::app::federation::saml::find_subject_warning;
 use crate::app::permit::ReadSettings;
 use crate::call::bad_id;
 use crate::domain::federation::{
-    FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, failure, options, provider, routing,
+    FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, enforcement, failure, options,
+    provider, routing,
 };
 use crate::domain::{AccountId, Action, Label, ProviderUid, Read, Resource, Stored, group};
 use crate::fields::Rfc3339;
@@ -216,6 +217,10 @@ pub struct ProviderView {
     trust_mfa: bool,
     /// Enforce SSO: whether its users can sign in only there.
     exclusive: bool,
+    /// With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet.
+    enforce_for_domains: bool,
+    /// With `exclusive`: the email addresses of users who may sign in in any way.
+    exempt_emails: Vec<String>,
     /// Whether the sign-in page has no button for it.
     hidden: bool,
     /// With `exclusive`: whether the sign-in page sends each address in `domains` to it.
@@ -286,6 +291,7 @@ impl ProviderView {
             Protocol::Saml(settings) => saml::describe(settings, options.sso_binding)?,
         };
         let last_failure = failure::of(rows, account, provider.uid)?;
+        let enforcement = enforcement::of(rows, account, provider.uid)?;
         Ok(Self {
             id: provider.id.to_string(),
             name: provider.name.to_string(),
@@ -298,6 +304,8 @@ impl ProviderView {
             groups: group_claim(rows, account, provider, options)?,
             trust_mfa: provider.trusts_mfa,
             exclusive: provider.is_exclusive,
+            enforce_for_domains: enforcement.covers_domains,
+            exempt_emails: enforcement.exempt.iter().map(ToString::to_string).collect(),
             hidden: routing::is_hidden(rows, account, provider.uid),
             route_by_domain: routing::is_routed(rows, account, provider)?,
             last_failure: last_failure.map(|last| {

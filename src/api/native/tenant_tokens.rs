@@ -1,5 +1,6 @@
 //! Tenant creation tokens, with which programs create accounts. For operators.
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -7,11 +8,13 @@ use uuid::Uuid;
 
 use super::{Api, Call, Operation, bad_id, route};
 use crate::access::Operator;
-use crate::domain::tenant_token::{self, DEFAULT_LIFETIME, TenantTokenId};
-use crate::domain::{AccountId, Label, Lifetime, Rejection};
+use crate::domain::tenant_token::{self, DEFAULT_LIFETIME, TenantToken, TenantTokenId};
+use crate::domain::{AccountId, Label, Lifetime, Noun, Rejection};
 use crate::fields::{Rfc3339, Title, UuidText};
 use crate::handler::{Issued, Json, NoContent, Shown};
+use crate::http::Patch;
 use crate::http::problem::Problem;
+use crate::replica::Consistency;
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -21,8 +24,13 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(POST "/v1/cluster/tenant-tokens" => create)
             .write("createTenantToken", "Creates a tenant creation token")
             .about("It is valid only for `POST /v1/cluster/accounts`. Treat it like a password.")
-            .example(json!({"name": "signup-service"}))
+            .example(json!({"name": "signup-service", "max_accounts": 100}))
             .refuses(&[409]),
+        route!(PATCH "/v1/cluster/tenant-tokens/{token}" => update, token)
+            .write("updateTenantToken", "Changes the quota of a tenant creation token")
+            .about("The accounts that it has created stay, even if they are more.")
+            .example(json!({"max_accounts": 500}))
+            .refuses(&[404]),
         route!(DELETE "/v1/cluster/tenant-tokens/{token}" => revoke, token)
             .write("revokeTenantToken", "Revokes a tenant creation token")
             .about("All nodes reject it at once. The accounts that it has created stay.")
@@ -40,6 +48,18 @@ struct NewTenantToken {
     /// Seconds until the token expires: up to 366 days, by default 90 days.
     #[schema(minimum = 1, maximum = 31_622_400)]
     expires_in_s: Option<u64>,
+    /// The quota: how many accounts it can create in all. By default, there is none.
+    max_accounts: Option<u32>,
+}
+
+/// Fields that are left out stay as they are.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct TenantTokenPatch {
+    /// The quota: how many accounts it can create in all. `null` removes it.
+    #[serde(default)]
+    #[schema(value_type = Option<u32>)]
+    max_accounts: Patch<u32>,
 }
 
 /// A tenant creation token, shown once.
@@ -76,21 +96,34 @@ struct TenantTokenView {
     created_at: Rfc3339,
     /// When the token expires (RFC 3339).
     expires_at: Rfc3339,
+    /// The quota: how many accounts it can create in all. `null` if there is none.
+    max_accounts: Option<u32>,
+    /// How many accounts count against the quota. Closed ones do too.
+    accounts_created: u32,
+}
+
+impl TenantTokenView {
+    fn new(api: &Api, rows: &View, token: &TenantToken) -> Result<Self, Rejection> {
+        let usage = tenant_token::usage_of(rows, token)?;
+        Ok(Self {
+            id: UuidText::new(token.id.0),
+            name: token.name.to_string(),
+            state: if api.app.now(rows) < token.expires_at { "active" } else { "expired" },
+            created_by: token.creator.map(UuidText::new),
+            created_at: Rfc3339::from(token.created_at),
+            expires_at: Rfc3339::from(api.app.date_of(rows, token.expires_at)),
+            max_accounts: usage.max_accounts,
+            accounts_created: usage.created,
+        })
+    }
 }
 
 async fn list(_: Operator, api: &Api, call: &Call) -> Result<Shown<TenantTokens>, Problem> {
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
-    let now = api.app.now(&rows);
 
-    let tokens = tenant_token::list(&rows)?.into_iter().map(|token| TenantTokenView {
-        id: UuidText::new(token.id.0),
-        name: token.name.to_string(),
-        state: if now < token.expires_at { "active" } else { "expired" },
-        created_by: token.creator.map(UuidText::new),
-        created_at: Rfc3339::from(token.created_at),
-        expires_at: Rfc3339::from(api.app.date_of(&rows, token.expires_at)),
-    });
-    Ok(Shown::new(rows.revision(), &TenantTokens { tokens: tokens.collect() }))
+    let stored = tenant_token::list(&rows)?;
+    let tokens = stored.iter().map(|token| TenantTokenView::new(api, &rows, token));
+    Ok(Shown::new(rows.revision(), &TenantTokens { tokens: tokens.collect::<Result<_, _>>()? }))
 }
 
 async fn create(
@@ -99,13 +132,13 @@ async fn create(
     call: &Call,
     body: Json<'_, NewTenantToken>,
 ) -> Result<Issued<CreatedTenantToken>, Problem> {
-    let NewTenantToken { name, expires_in_s } = body.parse()?;
+    let NewTenantToken { name, expires_in_s, max_accounts } = body.parse()?;
     let name = Label::parse(&name)
         .map_err(|_| Rejection::invalid("name", "must be one line of at most 200 characters"))?;
     let lifetime = expires_in_s.map_or(DEFAULT_LIFETIME, Lifetime::from_secs);
     let request = call.request(AccountId::CLUSTER.as_str(), "operator")?;
 
-    let issued = api.app.create_tenant_token(name, lifetime, None, &request).await?;
+    let issued = api.app.create_tenant_token(name, lifetime, max_accounts, None, &request).await?;
     let created = CreatedTenantToken {
         id: UuidText::new(issued.id.0),
         token: issued.secret.expose().clone(),
@@ -114,8 +147,32 @@ async fn create(
     Ok(Issued::new(issued.revision, &created))
 }
 
-async fn revoke(_: Operator, api: &Api, call: &Call, token: &str) -> Result<NoContent, Problem> {
-    let id = Uuid::try_parse(token).map_err(|_| bad_id())?;
+async fn update(
+    _: Operator,
+    api: &Api,
+    call: &Call,
+    token: &str,
+    body: Json<'_, TenantTokenPatch>,
+) -> Result<Shown<TenantTokenView>, Problem> {
+    let quota = body.parse()?.max_accounts.try_map(|most| Ok(Some(most)))?.or(None);
+    let id = token_id(token)?;
     let request = call.request(AccountId::CLUSTER.as_str(), "operator")?;
-    Ok(NoContent(api.app.revoke_tenant_token(TenantTokenId(id), &request).await?.revision))
+
+    let rows = match quota {
+        Some(max_accounts) => api.app.set_tenant_token_quota(id, max_accounts, &request).await?.view,
+        None => api.app.view(Consistency::Linearizable, request.deadline).await?,
+    };
+    let found = tenant_token::list(&rows)?.into_iter().find(|token| token.id == id);
+    let token = found.ok_or(Rejection::NotFound(Noun::TenantToken))?;
+    Ok(Shown::new(rows.revision(), &TenantTokenView::new(api, &rows, &token)?))
+}
+
+async fn revoke(_: Operator, api: &Api, call: &Call, token: &str) -> Result<NoContent, Problem> {
+    let id = token_id(token)?;
+    let request = call.request(AccountId::CLUSTER.as_str(), "operator")?;
+    Ok(NoContent(api.app.revoke_tenant_token(id, &request).await?.revision))
+}
+
+pub(super) fn token_id(text: &str) -> Result<TenantTokenId, Problem> {
+    Uuid::try_parse(text).map(TenantTokenId).map_err(|_| bad_id())
 }

@@ -6,7 +6,8 @@ use warp::http::StatusCode;
 use super::address::confirm_address;
 use super::authorize::signed_in_as;
 use super::pages::{
-    Factors, ListedFactor, NewAuthenticator, NewPasskey, Question, RecoveryCodes, TotpEnrolment, with_script,
+    Factors, ListedFactor, NewAuthenticator, NewPasskey, Question, RecoveryCodes, RemoveFactor,
+    TotpEnrolment, with_script,
 };
 use super::pending::PendingRequest;
 use super::sign_in::{code_refusal, passkey_refusal};
@@ -41,6 +42,8 @@ struct Form {
     code: Option<Secret<String>>,
     /// The answer to the confirmation question.
     confirmed: Option<String>,
+    /// Set if the removal of a factor also signs out everywhere else.
+    sign_out: Option<String>,
     /// The step that goes on after the code from a mail was right.
     then: Option<Step>,
     /// A new e-mail address, or the current one.
@@ -227,7 +230,7 @@ fn user_of(visit: &Visit<'_>, browser: &Browser) -> Result<Option<User>, Problem
 /// Carries out the action of a form on the page.
 pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
-    let (Form { ui_locales, step, factor, device, code, confirmed, then, email }, _) =
+    let (Form { ui_locales, step, factor, device, code, confirmed, sign_out, then, email }, _) =
         call.form_with_resources()?;
     visit.speak(ui_locales.as_deref());
     super::way_back::recall(&mut visit)?;
@@ -257,7 +260,8 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
         (Step::AddPasskey | Step::AddSecurityKey, _) => add_passkey(&visit, &caller, step).await,
         (Step::ConfirmAddress, _) => confirm_address(&visit, &caller, email, code).await,
         (Step::Remove, Some(factor)) if is_confirmed => {
-            change(&visit, &caller, |user| FactorCommand::Remove { user, factor }).await
+            let removal = |user| factor::removal(user, factor, sign_out.is_some(), caller.session());
+            execute(&visit, &caller, removal).await
         }
         (Step::Remove, Some(id)) => ask_before_removal(&visit, browser, id),
         (Step::Rename, Some(id)) => factor_names::rename(&visit, &caller, id).await,
@@ -470,8 +474,8 @@ fn ask_before_removal(visit: &Visit<'_>, browser: &Browser, id: FactorId) -> Ans
     {
         texts.push(t.remove_hint);
     }
-    let hidden = [("step", "remove".to_owned()), ("factor", id.to_string())];
-    ask(visit, title, &texts, t.remove, &hidden)
+    let page = RemoveFactor { frame: visit.frame(None)?, title, texts: &texts, factor: id.to_string() };
+    visit.show_own(StatusCode::OK, &page)
 }
 
 pub(super) fn ask(
@@ -492,9 +496,15 @@ pub(super) async fn change(
     caller: &Caller,
     command: impl FnOnce(UserId) -> FactorCommand,
 ) -> Answer {
+    execute(visit, caller, |user| Action::Factor(command(user))).await
+}
+
+async fn execute(visit: &Visit<'_>, caller: &Caller, action: impl FnOnce(UserId) -> Action) -> Answer {
     let Principal::User(user) = caller.principal() else { return back(visit) };
-    let (request, action) = (visit.call.request_once(), Action::Factor(command(user)));
-    match visit.api.app.execute(&caller.command(&request, Vec::new(), action), &request).await {
+    let request = visit.call.request_once();
+    let command = caller.command(&request, Vec::new(), action(user));
+
+    match visit.api.app.execute(&command, &request).await {
         // The user has already removed it, in another tab.
         Ok(_) | Err(Failure::Rejected(Rejection::NotFound(_))) => back(visit),
         Err(failure) => refuse(visit, caller, failure),

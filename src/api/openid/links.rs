@@ -17,7 +17,8 @@ use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
 use crate::call::Call;
 use crate::domain::factor::{self, Factor};
-use crate::domain::{Rejection, readable};
+use crate::domain::federation::exclusive;
+use crate::domain::{Rejection, readable, user};
 use crate::http::problem::Problem;
 use crate::leader::Gate;
 use crate::secret::Secret;
@@ -69,6 +70,10 @@ fn begin(visit: &mut Visit<'_>, form: &Form) -> Result<PendingRequest, Problem> 
 async fn link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> Answer {
     let t = visit.texts;
     match visit.api.app.open_link(visit.account, token, visit.call.context.deadline).await? {
+        // An administrator may have sent it to a user who cannot use a password.
+        Some(OpenLink::NewPassword { login, .. }) if must_use_sso(visit, &login)? => {
+            super::redirect(&pending.through(visit, "sign-in"))
+        }
         Some(OpenLink::NewPassword { login, is_first }) => {
             password_page(visit, visit.status(), token, &login, is_first, &[])
         }
@@ -83,6 +88,11 @@ async fn link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> 
         Some(OpenLink::AddressTaken) => address_taken_page(visit, pending),
         None => expired_link_page(visit, pending, token),
     }
+}
+
+fn must_use_sso(visit: &Visit<'_>, login: &str) -> Result<bool, Problem> {
+    let Some(id) = user::find_by_login(&visit.view, visit.account, login)? else { return Ok(false) };
+    Ok(exclusive::applies_to(&visit.view, visit.account, id)?)
 }
 
 /// Says that a link is no longer valid, and offers a new one.

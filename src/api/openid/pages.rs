@@ -449,6 +449,16 @@ pub(super) struct Question<'p> {
     pub(super) back: &'p str,
 }
 
+/// Asks before a factor is removed, and offers to sign out everywhere else.
+#[derive(Template)]
+#[template(path = "remove_factor.html", config = "openid/pages/askama.toml")]
+pub(super) struct RemoveFactor<'p> {
+    pub(super) frame: Frame,
+    pub(super) title: &'p str,
+    pub(super) texts: &'p [&'p str],
+    pub(super) factor: String,
+}
+
 /// A response that the browser posts to the application.
 #[derive(Template)]
 #[template(path = "form_post.html", config = "openid/pages/askama.toml")]

@@ -20,6 +20,7 @@ use crate::app::passwords::WantedPassword;
 use crate::app::{Done, Failure, Request};
 use crate::auth::password::Password;
 use crate::call::Call;
+use crate::domain::federation::exclusive;
 use crate::domain::settings::{self, Registration};
 use crate::domain::user::{self, User};
 use crate::domain::{
@@ -202,6 +203,10 @@ fn address(visit: &Visit<'_>, typed: &str) -> Result<Result<Email, String>, Prob
     let Ok(email) = typed::recipient(&visit.view, typed) else {
         return Ok(Err(visit.texts.bad_email.to_owned()));
     };
+    if !exclusive::allows_registration(&visit.view, visit.account, &email)? {
+        return Ok(Err(format!("{} {}", visit.texts.provider_refused, visit.texts.if_invited)));
+    }
+
     let may_register = sign_in::of(&visit.view, visit.account)?.takes_domain_of(email.as_str());
     Ok(if may_register { Ok(email) } else { Err(format!("{} {}", domains(visit)?, visit.texts.if_invited)) })
 }

@@ -24,8 +24,9 @@ struct Form {
     code: Option<Secret<String>>,
     /// Set by the button for another email. The typed code is then ignored.
     resend: Option<String>,
-    /// The factor to remove.
+    /// The factor to remove, and whether that signs out everywhere else.
     factor: Option<String>,
+    sign_out: Option<String>,
 }
 
 /// Asks the user to sign in again, because another person may be using an open session. The sign-in includes a factor of the
@@ -102,9 +103,10 @@ pub(super) fn no_email_sent(visit: &Visit<'_>, user: UserId) -> Result<Refusal, 
 fn code_page(visit: &Visit<'_>, user: UserId, then: Step, refusal: Option<&Refusal>) -> Answer {
     let found = user::find(&visit.view, visit.account, user)?;
     let email = found.and_then(|row| row.value.email).map(String::from).unwrap_or_default();
-    let (Form { factor, .. }, _) = visit.call.form_with_resources()?;
+    let (Form { factor, sign_out, .. }, _) = visit.call.form_with_resources()?;
     let mut hidden = vec![("step", Step::ConfirmAddress.name().to_owned()), ("then", then.name().to_owned())];
     hidden.extend(factor.map(|id| ("factor", id)));
+    hidden.extend(sign_out.map(|choice| ("sign_out", choice)));
     hidden.push(visit.once()?);
     let page = StepUpCode {
         frame: visit.frame(None)?,

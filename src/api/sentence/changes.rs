@@ -15,7 +15,7 @@ const LONGEST: usize = 60;
 const ADMISSION: [&str; 5] = ["access", "access.everyone", "access.groups", "access.roles", "access.users"];
 
 /// Fields whose names in the API are not plain words.
-const LABELS: [(&str, &str); 12] = [
+const LABELS: [(&str, &str); 13] = [
     ("access", "access rule"),
     ("access.assurance", "required sign-in strength"),
     ("access.everyone", "access for everyone"),
@@ -23,6 +23,7 @@ const LABELS: [(&str, &str); 12] = [
     ("access.roles", "allowed roles"),
     ("access.users", "allowed users"),
     ("create", "JIT provisioning"),
+    ("enforce_for_domains", "enforce SSO for whole domains"),
     ("exclusive", "enforce SSO"),
     ("expires_at", "expiry"),
     ("externalId", "external ID"),

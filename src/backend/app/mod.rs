@@ -13,6 +13,7 @@
 pub mod access_preview;
 pub mod access_requests;
 pub mod access_reviews;
+pub mod account_states;
 pub mod accounts;
 mod acknowledged;
 pub mod administration;

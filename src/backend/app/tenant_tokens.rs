@@ -35,6 +35,7 @@ impl App {
         &self,
         name: Label,
         lifetime: Lifetime,
+        max_accounts: Option<u32>,
         operator: Option<(UserId, SessionId)>,
         request: &Request,
     ) -> Result<IssuedTenantToken, Failure> {
@@ -43,11 +44,26 @@ impl App {
         let secret = mint.tenant_token()?;
 
         let new = NewTenantToken { id, name, secret: hash(secret.expose()), lifetime, operator };
-        let action = Action::Setup(SetupCommand::CreateToken(new));
+        let mut action = Action::Setup(SetupCommand::CreateToken(new));
+        if max_accounts.is_some() {
+            let quota = Action::Setup(SetupCommand::SetTokenQuota { token: id, max_accounts });
+            action = Action::Transaction(vec![action, quota]);
+        }
         let done = self.execute_as_system_for(AccountId::CLUSTER, action, request).await?;
 
         let expires_at = self.date_of(&done.view, done.at.plus(lifetime));
         Ok(IssuedTenantToken { id, secret, expires_at, revision: done.revision })
+    }
+
+    /// `None` removes the quota.
+    pub async fn set_tenant_token_quota(
+        &self,
+        token: TenantTokenId,
+        max_accounts: Option<u32>,
+        request: &Request,
+    ) -> Result<Done, Failure> {
+        let action = Action::Setup(SetupCommand::SetTokenQuota { token, max_accounts });
+        self.execute_as_system_for(AccountId::CLUSTER, action, request).await
     }
 
     pub async fn revoke_tenant_token(&self, id: TenantTokenId, request: &Request) -> Result<Done, Failure> {

@@ -19,6 +19,7 @@ mod decisions;
 mod direct_grants;
 mod durations;
 mod end_dates;
+mod factors;
 mod federated_credentials;
 mod fields;
 mod group_requests;

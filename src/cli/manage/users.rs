@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::access::{self, AdministratorsArgs, Filter, UserAccessArgs};
 use super::connection::{Confirmation, Connection, Limit, get, items};
 use super::end_dates::{ExpiresArg, local_time, with_expiry, with_local_times};
+use super::factors::{self, RemoveFactorArgs};
 use super::fields::{Body, SetArgs};
 use super::offboarding::{self, ConfirmArgs, OffboardArgs, OffboardingArgs};
 use super::print::{self, Columns, plain, text};
@@ -88,6 +89,10 @@ pub(crate) enum UserCommand {
     Enable(UserArg),
     /// Unlock a user who is locked out after too many wrong passwords or codes.
     Unlock(UserArg),
+    /// List the MFA factors of a user.
+    Factors(UserArg),
+    /// Remove one MFA factor of a user, such as a lost phone, and sign the user out everywhere.
+    RemoveFactor(RemoveFactorArgs),
     /// Remove all MFA factors of a user.
     ResetMfa(ConfirmedUser),
     /// Recover a user after a takeover: revoke all credentials. By default, the owner gets a password reset link.
@@ -265,6 +270,8 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
             let request = Request::new(Method::DELETE, &["users", &user, "lockout"]);
             api.change(request, &format!("Unlocked the user {user}")).await
         }
+        UserCommand::Factors(UserArg { user }) => factors::list(api, &user).await,
+        UserCommand::RemoveFactor(args) => factors::remove(api, args).await,
         UserCommand::ResetMfa(args) => {
             let id = args
                 .confirmed_id(api, "Remove all MFA factors of", "Remove all MFA factors of the root user")

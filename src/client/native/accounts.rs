@@ -64,7 +64,7 @@ pub enum AccountState {
     Open,
     /// None of its users can sign in.
     Closed,
-    /// A state of a later version.
+    /// Suspended, or a state of a later version.
     #[serde(other)]
     Unknown,
 }

@@ -176,6 +176,11 @@ impl Factors {
         self.0.command(Method::DELETE, self.of(user).name(factor))
     }
 
+    /// As [`Factors::remove`], for a lost device: also signs the user out everywhere but in the caller's own session.
+    pub fn remove_and_sign_out(&self, user: impl Display, factor: impl Display) -> Call<Answer<()>, Write> {
+        self.0.command(Method::DELETE, self.of(user).name(factor).query("sign_out", Some("true")))
+    }
+
     /// Adds an authenticator app for the caller. It becomes active after [`Factors::confirm`].
     pub fn add_authenticator_app(&self, label: &str) -> Call<Answer<NewAuthenticatorApp>, Write> {
         let body = serde_json::json!({"label": label});

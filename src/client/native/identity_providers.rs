@@ -109,6 +109,12 @@ pub struct IdentityProvider {
     pub trust_mfa: bool,
     /// Whether its users can sign in only there.
     pub exclusive: bool,
+    /// With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet.
+    #[serde(default)]
+    pub enforce_for_domains: bool,
+    /// With `exclusive`: the email addresses of users who may sign in in any way.
+    #[serde(default)]
+    pub exempt_emails: Vec<String>,
     /// Whether the sign-in page has no button for it.
     #[serde(default)]
     pub hidden: bool,
@@ -253,6 +259,12 @@ pub struct ProviderSettings {
     /// Default: `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exclusive: Option<bool>,
+    /// Default: `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub enforce_for_domains: Option<bool>,
+    /// Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exempt_emails: Option<Vec<String>>,
     /// Default: `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hidden: Option<bool>,

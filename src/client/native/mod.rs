@@ -8,6 +8,7 @@ mod access_policies;
 mod access_preview;
 mod access_requests;
 mod access_reviews;
+mod account_states;
 mod accounts;
 mod alerts;
 mod app_passwords;
@@ -87,6 +88,7 @@ pub use access_reviews::{
     ReviewItemDecision, ReviewItemFilter, ReviewItemOutcome, ReviewLoss, ReviewOutcome, ReviewPath,
     ReviewProgress,
 };
+pub use account_states::{AccountStateChange, ChangedAccounts};
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
 pub use alerts::{Alert, AlertSettings, AlertsRule};
 pub use app_passwords::{AppPassword, AppPasswords, CreatedAppPassword};

@@ -52,6 +52,12 @@ pub struct TenantToken {
     /// When it expires.
     #[serde(deserialize_with = "wire::time")]
     pub expires_at: SystemTime,
+    /// How many accounts it can create in all; `None` without a quota.
+    #[serde(default)]
+    pub max_accounts: Option<u32>,
+    /// How many accounts count against the quota.
+    #[serde(default)]
+    pub accounts_created: u32,
 }
 
 impl Client {
@@ -73,6 +79,18 @@ impl Client {
         let body = serde_json::json!({"name": name, "expires_in_s": lifetime.as_secs()});
         Call::writing(self, &Proof::Token(operator_token.into()), Method::POST, Target::new(PATH), answer)
             .json(&body)
+    }
+
+    /// Sets how many accounts a tenant creation token can create in all. `None` removes the quota.
+    pub fn set_tenant_token_quota(
+        &self,
+        operator_token: impl Into<Secret<String>>,
+        id: Uuid,
+        max_accounts: Option<u32>,
+    ) -> Call<Answer<TenantToken>, Write> {
+        let target = Target::new(PATH).name(id);
+        Call::writing(self, &Proof::Token(operator_token.into()), Method::PATCH, target, answer)
+            .json(&serde_json::json!({"max_accounts": max_accounts}))
     }
 
     /// Revokes a tenant creation token.

@@ -6,6 +6,7 @@
 use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
+use uuid::Uuid;
 
 use super::tenant_tokens::TokenRow;
 use super::{Operator, Tabs, add_factor, sign, tabs};
@@ -21,7 +22,9 @@ use crate::domain::policy::PasswordPolicy;
 use crate::domain::rows::Ungated;
 use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
-use crate::domain::{AccountId, Email, Label, Noun, Read, Rejection, Timestamp, UserName, user};
+use crate::domain::{
+    AccountId, Email, Label, Noun, Read, Rejection, Timestamp, UserName, tenant_token, user,
+};
 use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
@@ -49,7 +52,9 @@ struct Row {
     slug: Option<Slug>,
     owner: &'static str,
     is_main: bool,
-    is_open: bool,
+    /// The class and the text of the status.
+    tone: &'static str,
+    status: &'static str,
     users: String,
     created: Moment,
 }
@@ -74,6 +79,9 @@ struct EditForm {
     has_root: bool,
     /// When the account was closed.
     closed: Option<Moment>,
+    suspended: Option<Moment>,
+    /// The ID and the name of the tenant creation token that has created it.
+    token: Option<(Uuid, Label)>,
     errors: Errors,
 }
 
@@ -114,6 +122,11 @@ impl Row {
         let users = user::list(rows, account.id, None, MAX_USERS + 1)?.len();
         let users =
             if users > MAX_USERS { format!("{}+", grouped(MAX_USERS as u64)) } else { grouped(users as u64) };
+        let (tone, status) = match account.state {
+            AccountState::Open | AccountState::Reopened { .. } => ("", "Active"),
+            AccountState::Suspended { .. } => ("warn", "Suspended"),
+            AccountState::Closed { .. } => ("off", "Closed"),
+        };
         Ok(Self {
             id: account.id,
             name: name_of(rows, account.id)?,
@@ -124,7 +137,8 @@ impl Row {
                 Owner::Cluster { .. } => "Cluster",
             },
             is_main: slug::main_account(rows)? == Some(account.id),
-            is_open: account.is_open(),
+            tone,
+            status,
             users,
             created: Moment::new(account.created_at, now),
         })
@@ -132,7 +146,7 @@ impl Row {
 }
 
 /// The name in the account's branding, or else its slug.
-fn name_of(rows: &dyn Read, id: AccountId) -> Result<String, Rejection> {
+pub(super) fn name_of(rows: &dyn Read, id: AccountId) -> Result<String, Rejection> {
     if let Some((brand, _)) = settings::brand(rows, id)? {
         return Ok(brand.name.to_string());
     }
@@ -219,7 +233,15 @@ impl EditForm {
             has_root: account.root().is_some(),
             closed: match account.state {
                 AccountState::Closed { at } => Some(Moment::new(at, page.now())),
-                AccountState::Open | AccountState::Reopened { .. } => None,
+                AccountState::Open | AccountState::Reopened { .. } | AccountState::Suspended { .. } => None,
+            },
+            suspended: match account.state {
+                AccountState::Suspended { at } => Some(Moment::new(at, page.now())),
+                AccountState::Open | AccountState::Reopened { .. } | AccountState::Closed { .. } => None,
+            },
+            token: match tenant_token::of_account(page.view, id)? {
+                Some(token) => tenant_token::find_usage(page.view, token)?.map(|usage| (token.0, usage.name)),
+                None => None,
             },
             errors: Errors::default(),
         })

@@ -122,13 +122,25 @@ pub(super) const EXCLUSIVE: Field = Field::new(
     "exclusive",
     "Enforce SSO",
     FLAG,
-    "Linked users cannot sign in with a password, an email code, a passkey alone or another provider. Operators are exempt. Existing sessions continue, but the next application sends the user to this provider.",
+    "Linked users cannot sign in with a password, an email code, a passkey alone or another provider. Existing sessions continue, but the next application sends the user to this provider.",
+);
+pub(super) const FOR_DOMAINS: Field = Field::new(
+    "enforce_for_domains",
+    "Enforce for whole domains",
+    FLAG,
+    "Enforce SSO binds everybody with an address in the email domains, linked or not. Their first sign-in here links them, except for administrators, who must be linked before.",
+);
+pub(super) const EXEMPT: Field = Field::new(
+    "exempt_emails",
+    "Exempt from SSO",
+    Lines("emergency@example.com"),
+    "The users with these email addresses can sign in in any way, also while the provider is down. The root user and operators always can.",
 );
 pub(super) const ROUTE_BY_DOMAIN: Field = Field::new(
     "route_by_domain",
     "Route by email domain",
     FLAG,
-    "With Enforce SSO, the sign-in page sends each address in its email domains here, even of users who are not linked yet. They can select Sign in without SSO.",
+    "With Enforce SSO, the sign-in page sends each address in its email domains here. Exempt users select Sign in without SSO.",
 );
 pub(super) const HIDDEN: Field = Field::new(
     "hidden",
@@ -194,8 +206,9 @@ fn of_oauth(kind: OAuthKind, is_new: bool) -> Vec<Field> {
     fields.extend([CREATE, UPDATE_PROFILE]);
     fields.extend(kind.reauthenticates().then_some(TRUST_MFA));
     fields.push(EXCLUSIVE);
+    fields.extend(ProviderKind::OAuth(kind).can_cover_domains().then_some(FOR_DOMAINS));
     fields.extend((!is_new).then_some(ROUTE_BY_DOMAIN));
-    fields.push(HIDDEN);
+    fields.extend([HIDDEN, EXEMPT]);
     fields
 }
 

@@ -4,7 +4,7 @@ use askama::Template;
 use conclave_cluster::state::View;
 use serde::Deserialize;
 
-use super::fields::{self, About, CLAIM, ID, MAP, STRUCTURED};
+use super::fields::{self, About, CLAIM, EXCLUSIVE, EXEMPT, FOR_DOMAINS, ID, MAP, STRUCTURED};
 use super::sections::Sections;
 use super::{existing, mapping, page_of, saml};
 use crate::api::Answer;
@@ -16,7 +16,7 @@ use crate::app::Failure;
 use crate::app::federation::redirect_uri;
 use crate::controls::{Field, ON, Rejected, Values, field_error};
 use crate::domain::federation::{LinkPolicy, OAuthKind, Provider, ProviderId, ProviderKind, provider};
-use crate::domain::{Action, ProviderUid, Rejection, Resource, Stored};
+use crate::domain::{Action, ProviderUid, Rejection, Resource, Stored, level};
 use crate::forms::Change;
 use crate::frame::{Frame, Section};
 use crate::http::json;
@@ -49,7 +49,7 @@ struct EditForm {
     revision: u64,
 }
 
-/// Tells a routing switch that is off from the form of an earlier release, which has none.
+/// Tells switches that are off from the form of an earlier release, which lacks them.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct RoutingMarker {
@@ -142,7 +142,16 @@ fn suggested(page: &Page<'_>, kind: ProviderKind) -> Result<Values, Problem> {
     if kind == ProviderKind::Ldap {
         super::ldap::suggest(&mut values);
     }
+    suggest_whole_domains(page.view, &mut values)?;
     Ok(values)
+}
+
+/// Whoever turns on Enforce SSO here gets it for whole domains, unless some nodes do not know that yet.
+fn suggest_whole_domains(rows: &View, values: &mut Values) -> Result<(), Rejection> {
+    if values.text(EXCLUSIVE.name) != ON && level::of(rows)? >= level::ADDRESS_RULES {
+        values.set(FOR_DOMAINS.name, ON);
+    }
+    Ok(())
 }
 
 fn show_new(page: &Page<'_>, kind: ProviderKind, values: &Values, rejected: Option<&Rejected>) -> Answer {
@@ -187,7 +196,13 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
         typed.set(CLAIM.name, stored.text(CLAIM.name));
     }
     if !read_form::<RoutingMarker>(page)?.has_routing {
-        typed.set(fields::ROUTE_BY_DOMAIN.name, stored.text(fields::ROUTE_BY_DOMAIN.name));
+        for field in [fields::ROUTE_BY_DOMAIN, FOR_DOMAINS, EXEMPT] {
+            typed.set(field.name, stored.text(field.name));
+        }
+    }
+    // The suggestion must not reach a provider for which a program later sets `exclusive`.
+    if typed.text(EXCLUSIVE.name) != ON {
+        typed.set(FOR_DOMAINS.name, stored.text(FOR_DOMAINS.name));
     }
     let has_mapping = fields.iter().any(|field| field.name == MAP.name);
     let of_api: Vec<Field> = fields
@@ -217,16 +232,14 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
 
 fn show_edit(page: &Page<'_>, rows: &View, rejected: Option<&Rejected>) -> Answer {
     let Stored { revision, value: provider } = existing(page, &page.permit_at(rows)?)?;
+    let mut values = values_of(page, rows, &provider)?;
+    suggest_whole_domains(rows, &mut values)?;
+
     let template = EditForm {
         frame: Frame::new(page, Section::Providers, format!("Edit {}", provider.name))?,
         id: provider.id.to_string(),
         back: page_of(page, &provider.id),
-        controls: Sections::new(
-            page,
-            &fields::of(provider.kind(), false),
-            &values_of(page, rows, &provider)?,
-            rejected,
-        )?,
+        controls: Sections::new(page, &fields::of(provider.kind(), false), &values, rejected)?,
         revision,
     };
     page.render(Rejected::status(rejected), &template)
@@ -265,6 +278,9 @@ pub(super) fn rejected_by(page: &Page<'_>, typed: &Values, failure: Failure) -> 
         && field == "groups"
     {
         return Ok(typed.invalid(MAP.name, field_error(&rejection.clone().into())));
+    }
+    if let Failure::Rejected(rejection @ Rejection::WouldLockOut(_)) = &failure {
+        return Ok(typed.invalid("", field_error(&rejection.clone().into())));
     }
     typed.failed(&failure).ok_or_else(|| page.problem(failure))
 }

@@ -71,9 +71,15 @@ impl Section {
     fn of(field: &Field) -> Self {
         match field.name {
             "users_base" | "groups_base" => Self::Entries,
-            "domains" | "link" | "create" | "trust_mfa" | "exclusive" | "route_by_domain" | "hidden" => {
-                Self::Rules
-            }
+            "domains"
+            | "link"
+            | "create"
+            | "trust_mfa"
+            | "exclusive"
+            | "enforce_for_domains"
+            | "exempt_emails"
+            | "route_by_domain"
+            | "hidden" => Self::Rules,
             "claim" | "groups_attribute" => Self::Groups,
             "users_filter" | "groups_filter" | "sync_minutes" | "migrate_passwords" | "scopes"
             | "structured" | "update_profile" | "sign_requests" | "encrypt" => Self::Advanced,

@@ -12,7 +12,7 @@ use crate::assets;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::factor::{self, FactorCommand};
 use crate::domain::user::{self, UserStatus, deleted_logins, deletion};
-use crate::domain::{AccountId, Action, FactorId, Resource, UserId};
+use crate::domain::{AccountId, Action, FactorId, Principal, Resource, UserId};
 use crate::forms::{ask_first, by_api};
 use crate::frame::{Frame, Section, Undo, html};
 use crate::http::problem::Problem;
@@ -21,12 +21,25 @@ use crate::members::{called, quoted};
 use crate::offboarding::landing_page;
 use crate::page::Page;
 use crate::time::Moment;
-use crate::undo::{Irreversible, Reversible};
+use crate::undo::Reversible;
 
 /// The factor in a form or in a query.
 #[derive(Deserialize)]
 struct OneFactor {
     factor: String,
+    /// Set if its removal also signs the user out.
+    sign_out: Option<String>,
+}
+
+#[derive(Template)]
+#[template(path = "user_remove_factor.html", config = "pages/askama.toml")]
+struct RemoveFactorPage {
+    frame: Frame,
+    user: UserId,
+    factor: FactorId,
+    text: String,
+    is_own: bool,
+    may_sign_out: bool,
 }
 
 #[derive(Template)]
@@ -84,26 +97,29 @@ pub(super) async fn ask_about_factor(page: &Page<'_>) -> Answer {
         "The other factors keep working."
     };
     let text = format!("{} can no longer be used to sign in. {rest}", quoted(factor.label.as_str()));
-    let frame = Frame::new(page, Section::Users, "Remove this factor?")?;
-    let same = by_api(&frame, "DELETE", &format!("users/{user}/factors/{id}"));
-    let template = Irreversible {
-        frame,
+    let principal = Principal::User(user);
+    page.show(&RemoveFactorPage {
+        frame: Frame::new(page, Section::Users, "Remove this factor?")?,
+        user,
+        factor: id,
         text,
-        preview: None,
-        fields: vec![("factor", id.to_string())],
-        button: "Remove factor",
-        back: page_of(page, user),
-        same,
-    };
-    page.show(&template)
+        is_own: principal == page.caller.principal(),
+        may_sign_out: about.may(&Action::EndSessions { principal, except: None })?,
+    })
 }
 
 pub(super) async fn remove_factor(page: &Page<'_>) -> Answer {
     let user = user_in(page.call)?;
-    let factor = page.form::<OneFactor>()?.id()?;
-    let action = Action::Factor(FactorCommand::Remove { user, factor });
-    page.execute(action).await?;
-    page.done(&tab_of(page, user, "security"), "The factor was removed.", None)
+    let form = page.form::<OneFactor>()?;
+    let signs_out = form.sign_out.is_some();
+
+    page.execute(factor::removal(user, form.id()?, signs_out, page.caller.session())).await?;
+    let text = match (signs_out, Principal::User(user) == page.caller.principal()) {
+        (true, true) => "The factor was removed, and your other sessions were revoked.",
+        (true, false) => "The factor was removed, and the user's sessions were revoked.",
+        (false, _) => "The factor was removed. No session was revoked.",
+    };
+    page.done(&tab_of(page, user, "security"), text, None)
 }
 
 pub(super) async fn ask_about_factors(page: &Page<'_>) -> Answer {

@@ -46,7 +46,7 @@ impl Why {
         }
         Ok(match obstacle {
             Obstacle::AccountClosed { at: since } => {
-                out("The account was closed", " by its root user".to_owned(), at(since), None)
+                out("The account was closed", String::new(), at(since), None)
             }
             Obstacle::AwaitsApproval { since } => {
                 out("Pending approval", ", registered".to_owned(), at(since), enabling(about, "Approve")?)

@@ -249,6 +249,10 @@ pub const RETENTION_DELAY: u32 = 9;
 pub const FINAL_ACCESS: u32 = 9;
 /// Requests and reviews share one rule of independence, for which holders of `*` are authors too.
 pub const INDEPENDENCE: u32 = 9;
+/// The rules of an email address hold for every new user and every sign-in: enforced SSO, and the end date of an invitation.
+pub const ADDRESS_RULES: u32 = 9;
+/// Operators suspend accounts, and tenant creation tokens have quotas.
+pub const SUSPENSIONS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

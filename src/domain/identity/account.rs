@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::effective::{Grantor, Source};
+use crate::federation::exclusive;
 use crate::key::{self, NewSigningKey};
 use crate::openid::logout;
 use crate::operator::{self, Rights};
@@ -39,16 +40,20 @@ pub enum Owner {
     },
 }
 
-/// Whether an account can be used.
+/// Whether an account can be used. New variants go at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountState {
     Open,
-    /// The root user deleted itself: sign-in is impossible, and all tokens are invalid.
+    /// The root user was deleted, by itself or by an operator: sign-in is impossible, and all tokens are invalid.
     Closed {
         at: Timestamp,
     },
     /// Open again since this time. Older sessions stay ended, because the users were told so.
     Reopened {
+        at: Timestamp,
+    },
+    /// An operator has stopped it. It is like a closed one, but keeps its root user, and can be resumed at any time.
+    Suspended {
         at: Timestamp,
     },
 }
@@ -88,8 +93,16 @@ impl Account {
     pub const fn is_open(&self) -> bool {
         match self.state {
             AccountState::Open | AccountState::Reopened { .. } => true,
-            AccountState::Closed { .. } => false,
+            AccountState::Closed { .. } | AccountState::Suspended { .. } => false,
         }
+    }
+
+    pub const fn is_suspended(&self) -> bool {
+        matches!(self.state, AccountState::Suspended { .. })
+    }
+
+    pub const fn is_closed(&self) -> bool {
+        matches!(self.state, AccountState::Closed { .. })
     }
 
     /// Whether a session that was opened at this time can still be valid.
@@ -97,7 +110,7 @@ impl Account {
         match self.state {
             AccountState::Open => true,
             AccountState::Reopened { at } => opened_at > at,
-            AccountState::Closed { .. } => false,
+            AccountState::Closed { .. } | AccountState::Suspended { .. } => false,
         }
     }
 
@@ -106,6 +119,17 @@ impl Account {
         match self.owner {
             Owner::Root(user) => Some(user),
             Owner::KeyHolder | Owner::Cluster { .. } => None,
+        }
+    }
+}
+
+impl AccountState {
+    /// Its name in the API.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Open | Self::Reopened { .. } => "open",
+            Self::Suspended { .. } => "suspended",
+            Self::Closed { .. } => "closed",
         }
     }
 }
@@ -162,7 +186,7 @@ pub fn with_other_root_spelling(rows: &dyn Read, email: &Email) -> Result<Vec<Ac
 /// The account, if it is open.
 ///
 /// # Errors
-/// [`Rejection::NotFound`] if the account does not exist or is closed.
+/// [`Rejection::NotFound`] if the account does not exist, or is closed or suspended.
 pub fn open_account(rows: &dyn Read, account: AccountId) -> Result<Account, Rejection> {
     match find(rows, account)? {
         Some(Stored { value, .. }) if value.is_open() => Ok(value),
@@ -260,6 +284,12 @@ pub(crate) fn roles_of_registered(
         let rule = "people register here with an address of certain domains, and this is none of them";
         return Err(Rejection::invalid("email", rule));
     }
+    if let Some(email) = email
+        && !exclusive::allows_registration(context.rows, context.account, email)?
+    {
+        let rule = "SSO is enforced for this domain: sign in at its identity provider";
+        return Err(Rejection::invalid("email", rule));
+    }
     Ok(roles)
 }
 
@@ -285,26 +315,65 @@ pub(crate) fn add(context: &mut Context<'_>, owner: Owner) -> Result<(), Rejecti
 pub(crate) fn close(context: &mut Context<'_>) -> Result<(), Rejection> {
     crate::provisioning::check_closing(context)?;
 
-    let mut account = open_account(context.rows, context.account)?;
-    account.state = AccountState::Closed { at: context.at };
-    logout::notify(context, logout::Scope::Account)?;
+    let found = find(context.rows, context.account)?.map(|row| row.value);
+    let account =
+        found.filter(|account| !account.is_closed()).ok_or(Rejection::NotFound(crate::Noun::Account))?;
+    let at = context.at;
+    set_state(context, &account, AccountState::Closed { at })
+}
+
+/// Suspends or resumes an account on behalf of an operator.
+pub(crate) fn set_suspended(context: &mut Context<'_>, is_suspended: bool) -> Result<Reply, Rejection> {
+    let account =
+        find(context.rows, context.account)?.ok_or(Rejection::NotFound(crate::Noun::Account))?.value;
+    require_root(&account)?;
+    if account.is_closed() {
+        return Err(Rejection::Misplaced("the account is closed".to_owned()));
+    }
+    if account.is_suspended() == is_suspended {
+        return Ok(Reply::Changed(false));
+    }
+
+    let at = context.at;
+    let state = if is_suspended { AccountState::Suspended { at } } else { AccountState::Reopened { at } };
+    set_state(context, &account, state)?;
+    Ok(Reply::Changed(true))
+}
+
+/// The root user of an account that an operator suspends or closes. Operators themselves sign in to `default`.
+///
+/// # Errors
+/// [`Rejection::Misplaced`] if the account has none.
+pub fn require_root(account: &Account) -> Result<UserId, Rejection> {
+    let rule = "only an account with a root user can be suspended or closed";
+    account.root().ok_or_else(|| Rejection::Misplaced(rule.to_owned()))
+}
+
+fn set_state(context: &mut Context<'_>, account: &Account, state: AccountState) -> Result<(), Rejection> {
+    let account = Account { state, ..*account };
+    if !account.is_open() {
+        logout::notify(context, logout::Scope::Account)?;
+    }
+
     tables::ACCOUNT.put(context.rows, context.account, &[], &account)?;
     crate::provisioning::note_work(context.rows, context.account)
 }
 
-/// Reopens an account that its root user closed, with all its data.
+/// Reopens a closed account with all its data.
 pub(crate) fn reopen(context: &mut Context<'_>, new: &Reopening) -> Result<Reply, Rejection> {
     let found = find(context.rows, context.account)?.ok_or(Rejection::NotFound(crate::Noun::Account))?;
-    let mut account = found.value;
+    let account = found.value;
+    if account.is_suspended() {
+        return Err(Rejection::Misplaced("the account is suspended: resume it instead".to_owned()));
+    }
     let (AccountState::Closed { at }, Owner::Root(root)) = (account.state, account.owner) else {
         return Err(Rejection::Misplaced("the account is open".to_owned()));
     };
     if context.at >= at.plus(Account::REOPENS_FOR) {
         return Err(Rejection::Misplaced("the account was closed more than 30 days ago".to_owned()));
     }
-    account.state = AccountState::Reopened { at: context.at };
-    tables::ACCOUNT.put(context.rows, context.account, &[], &account)?;
-    crate::provisioning::note_work(context.rows, context.account)?;
+    let at = context.at;
+    set_state(context, &account, AccountState::Reopened { at })?;
     user::revive(context, root, new.email.as_ref(), new.password.as_ref())?;
     Ok(Reply::Done)
 }

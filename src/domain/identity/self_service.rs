@@ -4,11 +4,13 @@
 //! Applications with SAML, forward auth, LDAP or provisioning often identify users that way. So while an account has one, users do
 //! not change their username, whatever the settings say.
 //!
-//! The limits do not apply to administrators: callers with `iam:users:write`.
+//! The limits do not apply to administrators: callers with `iam:users:write`. But nobody chooses an address that changes whether SSO
+//! is enforced for them.
 
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{self, Caller, Me, permission};
+use crate::federation::exclusive;
 use crate::openid::{keycloak, legacy_id, options};
 use crate::rows::tables;
 use crate::user::{self, Login, User, UserChanges};
@@ -62,6 +64,8 @@ pub(crate) fn set(context: &mut Context<'_>, settings: SelfService) -> Result<bo
 
 /// Checks a change that takes effect at once. Only real changes count, because some clients send all fields to change one.
 pub(crate) fn may_update(me: &Me<'_>, id: UserId, changes: &UserChanges) -> Result<(), Rejection> {
+    changes.email.as_ref().map_or(Ok(()), |email| may_have_address(me, id, Some(email)))?;
+
     let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
     if changes.name.is_some() && changes.name != user.name {
         allow(settings.changes_names, why_names_are_fixed(me)?)?;
@@ -74,6 +78,10 @@ pub(crate) fn may_update(me: &Me<'_>, id: UserId, changes: &UserChanges) -> Resu
 }
 
 pub(crate) fn may_remove(me: &Me<'_>, id: UserId, login: Login) -> Result<(), Rejection> {
+    if login == Login::Email {
+        may_have_address(me, id, None)?;
+    }
+
     let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
     match login {
         Login::Name => allow(settings.changes_names || user.name.is_none(), why_names_are_fixed(me)?),
@@ -83,6 +91,8 @@ pub(crate) fn may_remove(me: &Me<'_>, id: UserId, login: Login) -> Result<(), Re
 
 /// Checks the request for a link to an address.
 pub(crate) fn may_confirm(me: &Me<'_>, id: UserId, email: &Email) -> Result<(), Rejection> {
+    may_have_address(me, id, Some(email))?;
+
     let Some((settings, user)) = limited(me, id)? else { return Ok(()) };
     let is_current = address::is_same(level::of(me.rows())?, user.email.as_ref(), Some(email));
     allow(settings.changes_email || is_current, EMAIL_IS_FIXED)
@@ -135,6 +145,10 @@ fn check_not_subject(context: &Context<'_>, name: &UserName, user: Option<UserId
 /// Whether people must confirm their address before they register. Without an SMTP server nobody could.
 pub(crate) fn needs_link_to_register(context: &Context<'_>) -> Result<bool, Rejection> {
     Ok(!of(context.rows, context.account)?.changes_names && mail::is_configured(context.rows)?)
+}
+
+fn may_have_address(me: &Me<'_>, id: UserId, email: Option<&Email>) -> Result<(), Rejection> {
+    if me.is(id) { exclusive::check_own_address(me.rows(), me.account(), id, email) } else { Ok(()) }
 }
 
 /// The limits and the user, if the caller changes itself and has limits.

@@ -272,6 +272,8 @@ pub(crate) fn store_new(
     claim(context, user, None)?;
     save(context.rows, context.account, user)?;
     posix::assign(context, user.id.uuid())?;
+    mail::invitation::pass_on_date(context, user)?;
+
     let Some(hash) = password else { return Ok(()) };
     let password = Password { hash, set_at: context.at, previous: Vec::new() };
     tables::PASSWORD.put(context.rows, context.account, user.id.uuid().as_bytes(), &password)

@@ -50,6 +50,10 @@ pub enum SetupCommand {
     RevokeToken(TenantTokenId),
     /// As `CreateAccount`, if the tenant creation token with this secret is valid.
     CreateAccountWithToken { new: NewAccount, slug: Option<Slug>, secret: SecretHash },
+    /// Limits how many accounts a tenant creation token creates.
+    SetTokenQuota { token: TenantTokenId, max_accounts: Option<u32> },
+    /// Suspends or resumes the account. To close it, an operator deletes its root user, as that user would.
+    SetSuspended(bool),
 }
 
 /// The organization that a cluster is set up for.
@@ -81,6 +85,9 @@ impl Rule for SetupCommand {
             Self::CreateToken(_) | Self::CreateAccountWithToken { .. } => {
                 Spec::new(level::TENANT_TOKENS, Callers::System)
             }
+            Self::SetTokenQuota { .. } | Self::SetSuspended(_) => {
+                Spec::new(level::SUSPENSIONS, Callers::System)
+            }
             Self::RevokeToken(_) => {
                 Spec::new(level::TENANT_TOKENS, Callers::System).standalone(UNAUDITED).unaudited()
             }
@@ -102,13 +109,21 @@ impl Rule for SetupCommand {
             Self::CreateAccount { new, .. } | Self::CreateAccountWithToken { new, .. } => {
                 vec![Effect::CreatesRootLogin(new.root.login())]
             }
-            Self::SetUp { .. } | Self::CreateToken(_) | Self::RevokeToken(_) => vec![],
+            Self::SetUp { .. }
+            | Self::CreateToken(_)
+            | Self::RevokeToken(_)
+            | Self::SetTokenQuota { .. }
+            | Self::SetSuspended(_) => vec![],
         }
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
         match self {
-            Self::SetUp { .. } | Self::SetSignUp(_) | Self::CreateToken(_) | Self::RevokeToken(_)
+            Self::SetUp { .. }
+            | Self::SetSignUp(_)
+            | Self::CreateToken(_)
+            | Self::RevokeToken(_)
+            | Self::SetTokenQuota { .. }
                 if context.account != AccountId::CLUSTER =>
             {
                 Err(Rejection::Misplaced("setup and sign-up belong to the cluster".to_owned()))
@@ -122,6 +137,10 @@ impl Rule for SetupCommand {
             }
             Self::CreateToken(new) => tenant_token::create(context, new),
             Self::RevokeToken(id) => tenant_token::revoke(context, *id),
+            Self::SetTokenQuota { token, max_accounts } => {
+                tenant_token::set_quota(context, *token, *max_accounts)
+            }
+            Self::SetSuspended(is_suspended) => account::set_suspended(context, *is_suspended),
             Self::UpdateAccount { slug, is_main } => {
                 account::find(context.rows, context.account)?.ok_or(Rejection::NotFound(Noun::Account))?;
                 let renamed =
@@ -141,6 +160,12 @@ impl Rule for SetupCommand {
             }
             Self::CreateToken(new) => ("tenant-token.create", tenant_token::describe(&new.name, new.id)),
             Self::RevokeToken(id) => ("tenant-token.revoke", id.0.to_string()),
+            Self::SetTokenQuota { token, max_accounts } => {
+                let quota = max_accounts.map_or_else(|| "none".to_owned(), |most| most.to_string());
+                ("tenant-token.set-quota", format!("{} to {quota}", token.0))
+            }
+            Self::SetSuspended(true) => ("account.suspend", String::new()),
+            Self::SetSuspended(false) => ("account.resume", String::new()),
             Self::CreateAccount { new, .. } | Self::CreateAccountWithToken { new, .. } => {
                 ("account.create", Principal::User(new.root.id).to_string())
             }

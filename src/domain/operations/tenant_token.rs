@@ -11,7 +11,7 @@ use crate::operator::{self, Rights};
 use crate::rows::{Ungated, tables};
 use crate::{
     AccountId, Actor, Context, Label, Lifetime, Noun, Principal, Read, Rejection, Reply, Rows, SecretHash,
-    SessionId, Timestamp, UserId, session, user,
+    SessionId, Timestamp, UserId, level, session, user,
 };
 
 /// A token, which is stored under the hash of its secret.
@@ -38,9 +38,25 @@ pub struct NewTenantToken {
     pub operator: Option<(UserId, SessionId)>,
 }
 
+/// What a token has created. It outlives the token: after a leak, an operator revokes that first, and then stops its accounts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TokenUsage {
+    pub name: Label,
+    /// The quota. Closed accounts count too, or the holder could close accounts to create others.
+    pub max_accounts: Option<u32>,
+    /// Since [`level::SUSPENSIONS`].
+    pub created: u32,
+}
+
 pub const DEFAULT_LIFETIME: Lifetime = Lifetime::from_secs(90 * 86_400);
 const MAX_LIFETIME: Lifetime = Lifetime::from_secs(366 * 86_400);
 const MAX_TOKENS: usize = 100;
+
+impl TokenUsage {
+    fn unused(token: &TenantToken) -> Self {
+        Self { name: token.name.clone(), max_accounts: None, created: 0 }
+    }
+}
 
 /// The tokens that are not revoked, oldest first. Some may have expired.
 pub fn list(rows: &dyn Read) -> Result<Vec<TenantToken>, Rejection> {
@@ -58,6 +74,29 @@ pub fn find_valid(
 ) -> Result<Option<TenantToken>, Rejection> {
     let found = tables::TENANT_TOKEN.get(rows, secret.as_bytes())?.and_then(|row| row.value);
     Ok(found.filter(|token| now < token.expires_at))
+}
+
+/// `None` for an unknown token, and for a revoked one that has neither a quota nor accounts.
+pub fn find_usage(rows: &dyn Read, id: TenantTokenId) -> Result<Option<TokenUsage>, Rejection> {
+    if let Some(row) = tables::TOKEN_USAGE.get(rows, id.0.as_bytes())? {
+        return Ok(Some(row.value));
+    }
+    Ok(list(rows)?.iter().find(|token| token.id == id).map(TokenUsage::unused))
+}
+
+pub fn usage_of(rows: &dyn Read, token: &TenantToken) -> Result<TokenUsage, Rejection> {
+    let row = tables::TOKEN_USAGE.get(rows, token.id.0.as_bytes())?;
+    Ok(row.map_or_else(|| TokenUsage::unused(token), |row| row.value))
+}
+
+/// The accounts that a token has created, ordered by ID.
+pub fn list_accounts(rows: &dyn Read, id: TenantTokenId) -> Result<Vec<AccountId>, Rejection> {
+    Ok(tables::TOKEN_ACCOUNT.scan(rows, id.0.as_bytes())?.into_iter().map(|(_, row)| row.value).collect())
+}
+
+/// The token that has created an account.
+pub fn of_account(rows: &dyn Read, account: AccountId) -> Result<Option<TenantTokenId>, Rejection> {
+    Ok(tables::ACCOUNT_TOKEN.get(rows, account.as_bytes())?.map(|row| row.value))
 }
 
 pub(crate) fn create(context: &mut Context<'_>, new: &NewTenantToken) -> Result<Reply, Rejection> {
@@ -97,8 +136,28 @@ pub(crate) fn create(context: &mut Context<'_>, new: &NewTenantToken) -> Result<
 /// Requires a valid token, and records that it creates the account of this command.
 pub(crate) fn record_use(context: &mut Context<'_>, secret: &SecretHash) -> Result<(), Rejection> {
     let token = find_valid(context.rows, secret, context.at)?.ok_or(Rejection::Unauthenticated)?;
+    if context.level >= level::SUSPENSIONS {
+        count_account(context, &token)?;
+    }
+
     let target = format!("{} with the token {}", context.account, describe(&token.name, token.id));
     record(context, "tenant-token.use", target, "")
+}
+
+/// `None` removes the quota. One below the number of created accounts stops the token, and leaves them as they are.
+pub(crate) fn set_quota(
+    context: &mut Context<'_>,
+    id: TenantTokenId,
+    max_accounts: Option<u32>,
+) -> Result<Reply, Rejection> {
+    let token = list(context.rows)?.into_iter().find(|token| token.id == id);
+    let usage = usage_of(context.rows, &token.ok_or(Rejection::NotFound(Noun::TenantToken))?)?;
+    if usage.max_accounts == max_accounts {
+        return Ok(Reply::Changed(false));
+    }
+
+    tables::TOKEN_USAGE.put(context.rows, id.0.as_bytes(), &TokenUsage { max_accounts, ..usage })?;
+    Ok(Reply::Changed(true))
 }
 
 pub(crate) fn revoke(context: &mut Context<'_>, id: TenantTokenId) -> Result<Reply, Rejection> {
@@ -135,6 +194,20 @@ pub(crate) fn forget_all(rows: &mut dyn Rows) -> Result<(), Rejection> {
 /// A token as audit records name it.
 pub(crate) fn describe(name: &Label, id: TenantTokenId) -> String {
     format!("{name} ({})", id.0)
+}
+
+fn count_account(context: &mut Context<'_>, token: &TenantToken) -> Result<(), Rejection> {
+    let mut usage = usage_of(context.rows, token)?;
+    if let Some(limit) = usage.max_accounts.filter(|limit| usage.created >= *limit) {
+        let what = "accounts for this tenant creation token; an operator can raise its quota".to_owned();
+        return Err(Rejection::LimitReached { what, limit: limit.into() });
+    }
+
+    let (id, account) = (token.id.0.as_bytes(), context.account);
+    usage.created = usage.created.saturating_add(1);
+    tables::TOKEN_USAGE.put(context.rows, id, &usage)?;
+    tables::TOKEN_ACCOUNT.put(context.rows, &[id.as_slice(), account.as_bytes()].concat(), &account)?;
+    tables::ACCOUNT_TOKEN.put(context.rows, account.as_bytes(), &token.id)
 }
 
 fn may_operate(rows: &dyn Read, id: UserId) -> Result<bool, Rejection> {

@@ -56,7 +56,7 @@ const REASONS: [(&str, &[&str]); 10] = [
         &["RotateHolder", "SetRecovery", "Recover"],
     ),
     (
-        "It runs `CreateProvider` or `UpdateProvider`, and writes up to two more rows.",
+        "It runs `CreateProvider` or `UpdateProvider`, and writes a few more rows, and one for each of its domains.",
         &[
             "Federation CreateProviderWithOptions",
             "Federation UpdateProviderWithOptions",

@@ -176,6 +176,8 @@ async fn of_accounts(client: &Client) {
     let issued = client.create_tenant_token(operator(), &slug, Duration::from_hours(1)).await.unwrap().value;
     let id = client.create_account(issued.token, &new, Some(&slug)).await.unwrap().value.account.id;
     assert!(client.tenant_tokens(operator()).await.unwrap().tokens.iter().any(|one| one.name == slug));
+    let limited = client.set_tenant_token_quota(operator(), issued.id, Some(1)).await.unwrap().value;
+    assert_eq!((limited.max_accounts, limited.accounts_created), (Some(1), 1));
     client.revoke_tenant_token(operator(), issued.id).await.unwrap();
     let root = Session::new(client, client.sign_in_as_root(&new.email, PASSWORD).await.unwrap().value);
     let shown = client.account(&slug).with_session(&root).summary().await.unwrap().value;
@@ -184,6 +186,18 @@ async fn of_accounts(client: &Client) {
     changes.slug = Some(String::new());
     assert_eq!(client.update_account(operator(), &slug, &changes).await.unwrap().slug, None);
     assert_eq!(client.account_summaries(operator(), None).await.unwrap().items[0].main, Some(false));
+
+    for (change, state) in [
+        (conclave_client::native::AccountStateChange::Suspend, "suspended"),
+        (conclave_client::native::AccountStateChange::Resume, "open"),
+        (conclave_client::native::AccountStateChange::Close, "closed"),
+    ] {
+        assert_eq!(client.change_account_state(operator(), &id, change).await.unwrap().value.state, state);
+        assert_eq!(
+            client.change_token_accounts(operator(), issued.id, change).await.unwrap().value.changed,
+            0
+        );
+    }
 }
 
 /// The cluster is shared, so what would change its members is asked about a node that it does not have.

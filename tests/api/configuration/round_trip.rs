@@ -81,7 +81,7 @@ fn thinned(runner: &mut TestRunner) -> Value {
         "token",
     ];
     // A file that omits these keeps their values.
-    const KEPT: [&str; 2] = ["withhold_scopes", "route_by_domain"];
+    const KEPT: [&str; 3] = ["withhold_scopes", "route_by_domain", "enforce_for_domains"];
 
     let mut config = everything();
     config.as_object_mut().unwrap().retain(|section, _| !["settings", "openid"].contains(&section.as_str()));

@@ -32,6 +32,14 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     let token = asker.example_of("POST /v1/cluster/tenant-tokens", &[], 201).await;
     asker.ask("GET /v1/cluster/tenant-tokens", &[], None, 200).await;
     let named = &[("token", token["id"].as_str().unwrap())];
+    asker.example_of("PATCH /v1/cluster/tenant-tokens/{token}", named, 200).await;
+    for route in [
+        "POST /v1/cluster/tenant-tokens/{token}/accounts/suspend",
+        "POST /v1/cluster/tenant-tokens/{token}/accounts/resume",
+        "POST /v1/cluster/tenant-tokens/{token}/accounts/close",
+    ] {
+        asker.ask(route, named, None, 200).await;
+    }
     asker.ask("DELETE /v1/cluster/tenant-tokens/{token}", named, None, 204).await;
     asker.ask("DELETE /v1/cluster/tenant-tokens/{token}", named, None, 404).await;
 

@@ -89,6 +89,47 @@ async fn a_password_works_until_it_has_confirmed_the_link() {
 }
 
 #[tokio::test]
+async fn enforced_sso_binds_a_user_who_never_visits_the_provider() {
+    let stage = Stage::new(3).await;
+    let ann = stage.user("ann").await;
+    let glass = stage.user("glass").await;
+    stage.api("PATCH", "/settings", json!({"registration": {"open": true}})).await.is(200);
+    let without_sso = async |login: &str| {
+        let mut browser = stage.browser();
+        let page = open(&mut browser, &stage.application.request(&[])).await.unwrap();
+        let page = follow_link(&mut browser, &page, "local=yes").await.unwrap();
+        stage.submit(&mut browser, &page, &[("login", login), ("password", PASSWORD)]).await
+    };
+    let mut earlier = stage.browser();
+    stage.application.sign_in(&mut earlier, "ann").await;
+
+    let settings = json!({
+        "exclusive": true, "domains": ["acme.test"], "enforce_for_domains": true, "exempt_emails": ["glass@acme.test"],
+    });
+    stage.provider("oidc", settings).await;
+
+    for login in ["ann", "ann@acme.test"] {
+        says(without_sso(login).await, "do not match");
+    }
+    for node in 0..3 {
+        stage.account.sign_in(&stage.client, node, "ann", PASSWORD).await.says(401, "bad_credentials");
+    }
+    let next = open(&mut earlier, &stage.application.request(&[])).await.unwrap_err();
+    assert!(next.starts_with(&stage.mock.origin), "her earlier session opens no application: {next}");
+    assert_eq!(stage.id_token(without_sso("glass@acme.test").await).await["sub"], glass);
+
+    let stranger = json!({"email": "eve@acme.test", "password": PASSWORD});
+    stage.client.post(1, stage.account.at("/register")).json(&stranger).await.says(400, "invalid_value");
+    let mut browser = stage.browser();
+    let page = open(&mut browser, &stage.at("registration?local=yes")).await.unwrap();
+    let typed = [("email", "eve@acme.test"), ("new", PASSWORD)];
+    says(stage.submit(&mut browser, &page, &typed).await, "cannot be used here");
+
+    assert_eq!(stage.sign_in("oidc", person("ann")).await["sub"], ann);
+    assert_eq!(stage.subjects(&ann).await, ["sub-ann"]);
+}
+
+#[tokio::test]
 async fn a_hidden_provider_is_named_only_to_its_users() {
     let stage = Stage::new(1).await;
     stage.provider("oidc", json!({"hidden": true, "create": true, "domains": ["acme.test"]})).await;

@@ -11,11 +11,12 @@ use super::ldap::{self, PemTexts};
 use super::{oauth, saml};
 use crate::app::App;
 use crate::domain::federation::{
-    FederationCommand, GroupMapping, LinkPolicy, NewProvider, ProtocolChanges, Provider, ProviderChanges,
-    ProviderFlag, ProviderId, ProviderKind, ProviderOptions, ProviderRef, options, provider, routing,
+    Enforcement, FederationCommand, GroupMapping, LinkPolicy, NewProvider, ProtocolChanges, Provider,
+    ProviderChanges, ProviderFlag, ProviderId, ProviderKind, ProviderOptions, ProviderRef, enforcement,
+    options, provider, routing,
 };
 use crate::domain::saml::application::Binding;
-use crate::domain::{AccountId, GroupId, Label, ProviderUid, Read, Rejection};
+use crate::domain::{AccountId, Email, GroupId, Label, ProviderUid, Read, Rejection};
 use crate::fields::{AsciiWord, ClientIdText, PasswordText, Title};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -145,6 +146,14 @@ pub struct ProviderRequest {
     trust_mfa: Option<bool>,
     /// Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`.
     exclusive: Option<bool>,
+    /// With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet. Their first sign-in
+    /// there links them, unless they are administrators or `link` is `never`. Not for GitHub, Apple and LDAP. A configuration that
+    /// omits it keeps it. Default: `false`.
+    enforce_for_domains: Option<bool>,
+    /// With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<String>>, min_items = 0, max_items = 100)]
+    exempt_emails: Patch<Vec<String>>,
     /// Whether the sign-in page has no button for it. Users then reach it by an email address in `domains`, or by `idp_hint`.
     /// Not for LDAP. Default: `false`.
     hidden: Option<bool>,
@@ -183,14 +192,16 @@ pub struct Parsed {
     pub has_structured_groups: Option<bool>,
     is_hidden: Option<bool>,
     is_routed: Option<bool>,
+    covers_domains: Option<bool>,
+    exempt: Option<Vec<Email>>,
 }
 
 /// Changes of the settings that require a newer command. Without any, a request also works during an upgrade.
-#[derive(Clone, Copy)]
 pub struct OptionChanges {
     options: Option<ProviderOptions>,
     is_hidden: Option<bool>,
     is_routed: Option<bool>,
+    enforcement: Vec<ProviderFlag>,
 }
 
 pub const DEFAULT_CLAIM: &str = "groups";
@@ -270,6 +281,8 @@ impl ProviderRequest {
             has_structured_groups,
             is_hidden: self.hidden,
             is_routed: self.route_by_domain,
+            covers_domains: self.enforce_for_domains,
+            exempt: self.exempt_emails.or(Vec::new()).as_deref().map(parse_exempt).transpose()?,
         })
     }
 
@@ -371,9 +384,11 @@ impl OptionChanges {
     }
 
     /// `None` if an earlier command suffices.
-    fn list_flags(self) -> Option<Vec<ProviderFlag>> {
-        let routed = ProviderFlag::Routed(self.is_routed?);
-        Some(self.is_hidden.map(ProviderFlag::Hidden).into_iter().chain([routed]).collect())
+    fn list_flags(&self) -> Option<Vec<ProviderFlag>> {
+        let mut newer = Vec::from_iter(self.is_routed.map(ProviderFlag::Routed));
+        newer.extend_from_slice(&self.enforcement);
+        (!newer.is_empty())
+            .then(|| self.is_hidden.map(ProviderFlag::Hidden).into_iter().chain(newer).collect())
     }
 }
 
@@ -388,6 +403,7 @@ impl Parsed {
             options: self.options_after(options::of(rows, account, self.uid)?),
             is_hidden: self.is_hidden.filter(|is_hidden| *is_hidden != was_hidden),
             is_routed: self.is_routed.filter(|is_routed| Some(*is_routed) != was_routed),
+            enforcement: self.enforcement_after(&enforcement::of(rows, account, self.uid)?),
         })
     }
 
@@ -397,7 +413,14 @@ impl Parsed {
             options: self.options_after(ProviderOptions::default()),
             is_hidden: self.is_hidden,
             is_routed: self.is_routed,
+            enforcement: self.enforcement_after(&Enforcement::default()),
         }
+    }
+
+    fn enforcement_after(&self, before: &Enforcement) -> Vec<ProviderFlag> {
+        let covers = self.covers_domains.filter(|covers| *covers != before.covers_domains);
+        let exempt = self.exempt.clone().filter(|exempt| *exempt != before.exempt);
+        covers.map(ProviderFlag::CoversDomains).into_iter().chain(exempt.map(ProviderFlag::Exempt)).collect()
     }
 
     fn options_after(&self, before: ProviderOptions) -> Option<ProviderOptions> {
@@ -425,6 +448,11 @@ impl Parsed {
 
 fn fixed(field: &str) -> Rejection {
     Rejection::invalid(field, "this cannot change; create another provider instead")
+}
+
+fn parse_exempt(texts: &[String]) -> Result<Vec<Email>, Rejection> {
+    let invalid = |_| Rejection::invalid("exempt_emails", "must be email addresses");
+    texts.iter().map(|text| Email::parse(text).map_err(invalid)).collect()
 }
 
 fn link_policy(name: &str) -> Result<LinkPolicy, Rejection> {

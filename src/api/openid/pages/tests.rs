@@ -379,6 +379,12 @@ impl Reader {
             no: t.stay,
             back: "apps",
         };
+        let remove_factor = RemoveFactor {
+            frame: frame(),
+            title: t.remove_passkey,
+            texts: &[t.remove_hint],
+            factor: "f".repeat(36),
+        };
         let fields = [("code", self.hidden[0].1.as_str())];
         let title = fill(t.going_on, &[("app", "Orders")]);
         let form_post = FormPost { frame: frame(), title, to: "https://orders.example.com", fields: &fields };
@@ -422,6 +428,7 @@ impl Reader {
             made("device", &device),
             made("message", &message),
             made("question", &question),
+            made("remove_factor", &remove_factor),
             made("form_post", &form_post),
             made("saml_logout", &Frames { frame: frame(), requests: &[], next: self.address.clone() }),
         ]

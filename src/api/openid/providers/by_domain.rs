@@ -1,8 +1,8 @@
 //! Sends a typed email address to the provider of its domain. No response depends on whether a user has that address.
 //!
 //! # Why a link turns this off
-//! Enforced SSO spares operators, and users who are not linked yet. The form cannot recognize them without revealing who they
-//! are. So anybody can ask for a local sign-in, which then rejects the users to whom enforced SSO applies.
+//! Enforced SSO spares some users, such as operators. The form cannot recognize them without revealing who they are.
+//! So anybody can ask for a local sign-in, which then rejects the users to whom enforced SSO applies.
 
 use askama::Template;
 use serde::Deserialize;

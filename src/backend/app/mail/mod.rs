@@ -50,7 +50,7 @@ use super::system::by_system;
 use super::{App, Failure};
 use crate::domain::mail::ItemId;
 use crate::domain::mail::outbox::{self, Due, Mail, MailCommand, MailState, Outcome};
-use crate::domain::{AccountId, Action, Label, Rejection, Timestamp, level};
+use crate::domain::{AccountId, Action, Label, Rejection, Timestamp, account, level};
 use server::{MailServerSettings, Transport};
 use smtp::Attempt;
 
@@ -348,6 +348,11 @@ impl App {
         let rows = self.cluster.view();
         let written = match outbox::find(&rows, account, id) {
             Ok(Some(mail)) if is_to_be_sent(&mail, self.now(&rows)) => {
+                if is_stopped(&rows, account, &mail) {
+                    let attempt =
+                        Some(Attempt::Refused("not sent: the account is suspended or closed".to_owned()));
+                    return Next::Record(DeliveryResult { account, mail: id, attempt, _room: Some(room) });
+                }
                 let message = self.message(&rows, account, &mail, &transport.sender);
                 message.map(|message| Some((mail.to.to_string(), message)))
             }
@@ -445,6 +450,13 @@ async fn gather(ends: &mut (impl Stream<Item = DeliveryResult> + Unpin)) -> Opti
         gathered.push(result);
     }
     Some(gathered)
+}
+
+/// A suspended account may be abusing the SMTP server. A closed one still sends notices, which may tell of an intruder, but its links
+/// do not work.
+fn is_stopped(rows: &View, id: AccountId, mail: &Mail) -> bool {
+    let Ok(Some(row)) = account::find(rows, id) else { return false };
+    row.value.is_suspended() || (row.value.is_closed() && mail.content.purpose().is_some())
 }
 
 fn is_to_be_sent(mail: &Mail, now: Timestamp) -> bool {

@@ -7,7 +7,8 @@ use crate::controls::Input::{Block, Certificates, Choice, Code, File, Lines};
 use crate::controls::{FLAG, Field, Values};
 use crate::providers::attribute_names::AttributeNames;
 use crate::providers::fields::{
-    About, CREATE, EXCLUSIVE, HIDDEN, LINK, MAP, NAME, ROUTE_BY_DOMAIN, TRUST_MFA, UPDATE_PROFILE,
+    About, CREATE, EXCLUSIVE, EXEMPT, FOR_DOMAINS, HIDDEN, LINK, MAP, NAME, ROUTE_BY_DOMAIN, TRUST_MFA,
+    UPDATE_PROFILE,
 };
 use crate::upload::METADATA_FILE;
 
@@ -119,9 +120,9 @@ pub(in crate::providers) fn of(is_new: bool) -> Vec<Field> {
         ]);
         fields.extend(ATTRIBUTES.fields().chain([MAP]));
     }
-    fields.extend([CREATE, UPDATE_PROFILE, TRUST_MFA, EXCLUSIVE]);
+    fields.extend([CREATE, UPDATE_PROFILE, TRUST_MFA, EXCLUSIVE, FOR_DOMAINS]);
     fields.extend((!is_new).then_some(ROUTE_BY_DOMAIN));
-    fields.extend([HIDDEN, SIGN_REQUESTS, ENCRYPT]);
+    fields.extend([HIDDEN, EXEMPT, SIGN_REQUESTS, ENCRYPT]);
     fields
 }
 

@@ -1,12 +1,23 @@
 //! Removes factors: a single one, all factors of a user who has lost them, or those of a deleted user.
 
-use super::{Factor, delete, existing, has_any, list, recovery_codes};
+use super::{Factor, FactorCommand, delete, existing, has_any, list, recovery_codes};
 use super::{key, provider_mfa};
 use crate::Timestamp;
 use crate::credential::{self, Cause, Revocation, tombstone};
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
-use crate::{Context, FactorId, Rejection, Reply, UserId, level, mail, sign_in, sms, user};
+use crate::{
+    Action, Context, FactorId, Principal, Rejection, Reply, SessionId, UserId, level, mail, sign_in, sms,
+    user,
+};
+
+/// The action that removes a factor. A lost device stays signed in without it, so with `signs_out` the user's sessions end in the
+/// same step. `own` is the caller's session, which stays.
+pub fn removal(user: UserId, factor: FactorId, signs_out: bool, own: SessionId) -> Action {
+    let remove = Action::Factor(FactorCommand::Remove { user, factor });
+    let sign_out = Action::EndSessions { principal: Principal::User(user), except: Some(own) };
+    if signs_out { Action::Transaction(vec![remove, sign_out]) } else { remove }
+}
 
 pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> Result<Reply, Rejection> {
     let factor = existing(context, user, id)?;

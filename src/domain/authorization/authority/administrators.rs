@@ -3,6 +3,7 @@
 
 use super::Caller;
 use super::permission::EVERYTHING;
+use crate::federation::{enforcement, exclusive};
 use crate::guard::{Change, Diff};
 use crate::rows::Read;
 use crate::rows::tables;
@@ -31,7 +32,24 @@ fn are_at_stake(diff: &Diff<'_>) -> Result<bool, Rejection> {
         || diff.of(&tables::END_DATE)?.iter().any(Change::is_added)
         || diff.of(&tables::MEMBERSHIP)?.iter().any(Change::is_removed)
         || diff.touches(&tables::VOID)
-        || diff.of(&tables::PERMISSION_ROLE)?.iter().any(Change::is_removed))
+        || diff.of(&tables::PERMISSION_ROLE)?.iter().any(Change::is_removed)
+        || may_enforce_sso(diff)?)
+}
+
+/// Whether the command has written something that can bind an administrator to a provider without a link to it.
+fn may_enforce_sso(diff: &Diff<'_>) -> Result<bool, Rejection> {
+    if !enforcement::is_used(diff.after, diff.account) {
+        return Ok(false);
+    }
+
+    let email = |user: &Option<User>| user.as_ref().and_then(|user| user.email.clone());
+    Ok(diff.touches(&tables::PROVIDER)
+        || diff.of(&tables::IDENTITY)?.iter().any(Change::is_removed)
+        || !diff.written_operators()?.is_empty()
+        || diff
+            .of(&tables::USER)?
+            .iter()
+            .any(|one| !one.is_added() && email(&one.before) != email(&one.after)))
 }
 
 /// Rejects a change that removed the last administrator. The cluster itself may do that, and so may an administrator who
@@ -75,11 +93,12 @@ pub(crate) fn find(rows: &dyn Read) -> Result<Administrators, Rejection> {
 }
 
 /// Whether the principal holds `*` directly, where no change of a group can remove it, may act, and has neither a scheduled
-/// deletion nor an end date.
+/// deletion nor an end date, and is not locked out by enforced SSO.
 fn administers(rows: &dyn Read, principal: &Principal) -> Result<bool, Rejection> {
     if let Principal::User(user) = principal
         && (deletion::find(rows, AccountId::DEFAULT, *user)?.is_some()
-            || end_date::of_user(rows, AccountId::DEFAULT, *user)?.is_some())
+            || end_date::of_user(rows, AccountId::DEFAULT, *user)?.is_some()
+            || exclusive::awaits_link(rows, AccountId::DEFAULT, *user)?)
     {
         return Ok(false);
     }

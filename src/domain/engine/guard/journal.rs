@@ -69,7 +69,9 @@ const WATCHED_FOR_REVIEWS: [TableTag; 9] = [
 ];
 
 /// The same, but only in `default`.
-const WATCHED_FOR_OPERATORS: [TableTag; 4] = [
+const WATCHED_FOR_OPERATORS: [TableTag; 6] = [
+    tables::ENFORCEMENT.tag(),
+    tables::ENFORCED_DOMAIN.tag(),
     tables::PROVIDER_OPTIONS.tag(),
     tables::IDENTITY.tag(),
     tables::DIRECTORY.tag(),

@@ -55,6 +55,7 @@ use crate::lease::exemptions::{self, Exemption};
 use crate::level::ACCESS_POLICIES;
 use crate::level::ACCESS_REQUESTS;
 use crate::level::ACCESS_REVIEWS;
+use crate::level::ADDRESS_RULES;
 use crate::level::ALERTS;
 use crate::level::CONTACT_URLS;
 use crate::level::EARLIER_DEFAULTS;
@@ -146,7 +147,7 @@ use crate::sms::{Gateway, GatewayError};
 use crate::status_list::{StatusEntry, StatusList};
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
-use crate::tenant_token::TenantToken;
+use crate::tenant_token::{TenantToken, TenantTokenId, TokenUsage};
 use crate::user::attributes::Attributes;
 use crate::user::deleted_logins::{DeletedLogin, Keeping};
 use crate::user::deletion::Deletion;
@@ -203,7 +204,7 @@ macro_rules! tables {
 }
 
 tables! {
-    ACCOUNT: Account = 0x01, since FIRST, restore FromBackup, times shift;
+    ACCOUNT: Account = 0x01, since FIRST, restore FromBackup, times shift, check is_account;
     HOLDER: KeyHolder = 0x02, since FIRST, restore Merge, times none;
     SETTINGS: Settings = 0x03, since FIRST, restore FromBackup, times none;
     SIGN_IN: SignInPolicy = 0x04, since FACTORS, restore FromBackup, times shift;
@@ -289,6 +290,10 @@ tables! {
     PROVIDER_OPTIONS: federation::ProviderOptions = 0xdf, since GUARDS, restore KeepCurrent, times none;
     /// By provider uid.
     HIDDEN_PROVIDER: () = 0xf8, since HIDDEN_PROVIDERS, restore KeepCurrent, times none;
+    /// By provider UID: only if it is not the default.
+    ENFORCEMENT: federation::Enforcement = 0x10c, since ADDRESS_RULES, restore KeepCurrent, times none;
+    /// By domain, NUL, provider UID: an index of the domains for which a provider enforces SSO.
+    ENFORCED_DOMAIN: federation::ProviderId = 0x10d, since ADDRESS_RULES, restore KeepCurrent, times none;
     /// By user id, then identity id: only if the user connected it.
     OWN_IDENTITY: () = 0x2a, since GUARDS, restore Merge, times none;
     /// By user id, then group id: the identity whose sign-in has added the member.
@@ -708,11 +713,11 @@ tables! {
     UNCONFIRMED_MFA: () = 0x107, since STRICT_MFA, restore KeepCurrent, times none;
     RETENTION_CHANGE: RetentionChange = 0x108, since RETENTION_DELAY, restore KeepCurrent, times shift;
     /// By user id: the holders of `*` who have set a password or a factor.
-    TRUSTED_AUTHORS: AuthorSet = 0x110, since INDEPENDENCE, restore FromBackup, times none;
+    TRUSTED_AUTHORS: AuthorSet = 0x109, since INDEPENDENCE, restore FromBackup, times none;
     /// Like `MACHINE_AUTHORS`, but with the holders of `*`.
-    KEY_AUTHORS: MachineAuthors = 0x111, since INDEPENDENCE, restore FromBackup, times shift;
+    KEY_AUTHORS: MachineAuthors = 0x10a, since INDEPENDENCE, restore FromBackup, times shift;
     /// By request id.
-    SELF_DECIDED_REQUEST: () = 0x112, since INDEPENDENCE, restore KeepCurrent, times none;
+    SELF_DECIDED_REQUEST: () = 0x10b, since INDEPENDENCE, restore KeepCurrent, times none;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;
@@ -785,6 +790,12 @@ pub(crate) const LEASE_WAITING: GlobalTable<()> = GlobalTable::new(0x12);
 pub(crate) const LEASE_SETTING: GlobalTable<Option<u32>> = GlobalTable::new(0x13);
 /// By the hash of the secret; `None` once it is revoked.
 pub(crate) const TENANT_TOKEN: GlobalTable<Option<TenantToken>> = GlobalTable::new(0x1e);
+/// By token ID. It outlives the token, like the next two.
+pub(crate) const TOKEN_USAGE: GlobalTable<TokenUsage> = GlobalTable::new(0x1b);
+/// By token ID, then account.
+pub(crate) const TOKEN_ACCOUNT: GlobalTable<AccountId> = GlobalTable::new(0x1c);
+/// By account: the token that has created it.
+pub(crate) const ACCOUNT_TOKEN: GlobalTable<TenantTokenId> = GlobalTable::new(0x1d);
 
 /// The tables of the cluster whose writes do not wait for the holders of read leases.
 pub(crate) const EXEMPT_GLOBALS: [u8; 2] = [MAIL_DUE.tag, LEADER_WORK.tag];

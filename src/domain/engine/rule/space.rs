@@ -544,8 +544,10 @@ impl SetupCommand {
             | Self::CreateAccount { .. }
             | Self::UpdateAccount { .. }
             | Self::CreateToken(_)
-            | Self::CreateAccountWithToken { .. } => false,
+            | Self::CreateAccountWithToken { .. }
+            | Self::SetTokenQuota { .. } => false,
             Self::RevokeToken(_) => true,
+            Self::SetSuspended(is_suspended) => *is_suspended,
         }
     }
 }

@@ -109,14 +109,7 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::FederatedCredential(client, id) => {
             federated::find(rows, account, client, id)?.map(|found| Facts::of_trust(&found.trust))
         }
-        Audited::Provider(id) => {
-            let Some(row) = provider::find(rows, account, id)? else { return Ok(None) };
-            let facts =
-                Facts::of_provider(&row.value, federation::options::of(rows, account, row.value.uid)?);
-            let is_hidden = federation::routing::is_hidden(rows, account, row.value.uid);
-            let is_routed = federation::routing::is_routed(rows, account, &row.value)?;
-            Some(facts.with_flag("hidden", is_hidden).with_flag("route_by_domain", is_routed))
-        }
+        Audited::Provider(id) => read_provider(rows, account, id)?,
         Audited::Webhook(id) => {
             let header = webhook::header(rows, account, id)?;
             let options = webhook::options(rows, account, id)?;
@@ -192,6 +185,23 @@ fn read_name(rows: &dyn Read, account: AccountId, object: NamedObject<'_>) -> Re
 
     let field = if matches!(object, NamedObject::Webhook(_)) { changes::HOST } else { changes::NAME };
     Ok(Facts::default().with_optional(field, name))
+}
+
+fn read_provider(
+    rows: &dyn Read,
+    account: AccountId,
+    id: &federation::ProviderId,
+) -> Result<Option<Facts>, Rejection> {
+    let Some(row) = provider::find(rows, account, id)? else { return Ok(None) };
+    let uid = row.value.uid;
+    let enforcement = federation::enforcement::of(rows, account, uid)?;
+
+    let facts = Facts::of_provider(&row.value, federation::options::of(rows, account, uid)?)
+        .with_flag("hidden", federation::routing::is_hidden(rows, account, uid))
+        .with_flag("route_by_domain", federation::routing::is_routed(rows, account, &row.value)?)
+        .with_flag("enforce_for_domains", enforcement.covers_domains)
+        .with_list("exempt_emails", &enforcement.exempt);
+    Ok(Some(facts))
 }
 
 fn read_directory(rows: &dyn Read, account: AccountId, id: ServiceId) -> Result<Option<Facts>, Rejection> {

@@ -23,7 +23,7 @@ use crate::authority::{self, Caller};
 use crate::credential::origin::{self, Chosen};
 use crate::effective::{Grantor, Source};
 use crate::rows::tables;
-use crate::user::{self, NewUser};
+use crate::user::{self, NewUser, User};
 use crate::{
     AccountId, Context, Email, GroupId, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp,
     UserId, account, directory, end_date, group, guard, level, openid, role,
@@ -103,6 +103,24 @@ fn find_pending_date(context: &Context<'_>, email: &Email) -> Result<Option<Time
 
     let is_open = find_stored(rows, account, id)?.is_some_and(|one| expired::is_unanswered(&one));
     Ok(end_date_of(rows, account, id)?.filter(|_| is_open))
+}
+
+/// Gives a new user the end date of the invitation to the address, whoever creates the user. A date only limits, so it requires
+/// no proof of the address. After one that has passed, the user is disabled at once.
+pub(crate) fn pass_on_date(context: &mut Context<'_>, new: &User) -> Result<(), Rejection> {
+    let Some(email) = new.email.as_ref().filter(|_| context.level >= level::ADDRESS_RULES) else {
+        return Ok(());
+    };
+    let date = find_pending_date(context, email)?;
+    give_date(context, new.id, date)
+}
+
+fn give_date(context: &mut Context<'_>, user: UserId, date: Option<Timestamp>) -> Result<(), Rejection> {
+    let Some(date) = date else { return Ok(()) };
+    if end_date::of_user(context.rows, context.account, user)? == Some(date) {
+        return Ok(());
+    }
+    end_date::inherit(context, user, date, BY_INVITATION)
 }
 
 /// At most `limit` valid invitations that follow `after`, the oldest first.
@@ -455,9 +473,8 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
         profile.create_user(context, NewUser { email: Some(email.clone()), roles, ..new.clone() })?;
         join_groups(context, new.id, accepted)
     })?;
-    if let Some(date) = end_date_of(context.rows, context.account, accepted)? {
-        end_date::inherit(context, new.id, date, BY_INVITATION)?;
-    }
+    let date = end_date_of(context.rows, context.account, accepted)?;
+    give_date(context, new.id, date)?;
     if by.is_none() {
         account::await_approval(context, new.id)?;
     }

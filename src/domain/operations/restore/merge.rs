@@ -672,7 +672,7 @@ fn first_rows(rows: &dyn Read, prefix: &[u8], after: Option<&[u8]>, limit: usize
 /// The email address of the account's root user in lower case, as in the index.
 fn root_email(rows: &dyn Read, account: AccountId) -> Result<Option<String>, Rejection> {
     let Some(found) = account::find(rows, account)? else { return Ok(None) };
-    let Some(root) = found.value.root().filter(|_| found.value.is_open()) else { return Ok(None) };
+    let Some(root) = found.value.root().filter(|_| !found.value.is_closed()) else { return Ok(None) };
     let user = user::find(rows, account, root)?.map(|row| row.value);
     let user = user.filter(|user| user.status != UserStatus::Deleted);
     Ok(user.and_then(|user| Some(user.email?.folded())))

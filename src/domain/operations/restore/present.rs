@@ -361,7 +361,7 @@ impl HasTimes for AccountState {
     fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
         match self {
             Self::Open => {}
-            Self::Closed { at } | Self::Reopened { at } => change(at),
+            Self::Closed { at } | Self::Reopened { at } | Self::Suspended { at } => change(at),
         }
     }
 }

@@ -134,6 +134,7 @@ pub(super) fn copy_provider(
         // Only an LDAP provider has one.
         tables::DIRECTORY.key(account, uid),
     ];
+    keys.extend(crate::federation::enforcement::list_keys(account, provider));
 
     let owner = Owner::Provider(provider.reference());
     for key in key::list(backup, account, &owner)? {

@@ -289,3 +289,58 @@ fn a_tenant_creation_token_works_until_it_expires_or_is_revoked_or_restored() {
     assert_eq!(run(&mut rows, CLUSTER, issue()), Err(Rejection::IdTaken));
     assert_eq!(create_at(&mut rows, 3, 1), Err(Rejection::Unauthenticated));
 }
+
+#[test]
+fn a_token_creates_no_more_accounts_than_its_quota_and_is_remembered_by_them() {
+    let secret = SecretHash::new([7; 32]);
+    let token = TenantTokenId(Uuid::from_u128(7));
+    let name = Label::parse("signup").unwrap();
+    let new = NewTenantToken { id: token, name, secret, lifetime: crate::Lifetime(10), operator: None };
+    let set_quota = |max_accounts| Action::Setup(SetupCommand::SetTokenQuota { token, max_accounts });
+    let create = |rows: &mut MemoryRows, number: u8| {
+        let new = NewAccount { root: person(number.into()), key: key() };
+        run(rows, id(number), Action::Setup(SetupCommand::CreateAccountWithToken { new, slug: None, secret }))
+    };
+    let mut rows = new_cluster();
+    run(&mut rows, CLUSTER, Action::Setup(SetupCommand::CreateToken(new))).unwrap();
+
+    create(&mut rows, 1).unwrap();
+    run(&mut rows, CLUSTER, set_quota(Some(2))).unwrap();
+    create(&mut rows, 2).unwrap();
+    run(&mut rows, id(2), Action::DeleteUser { user: person(2).id }).unwrap();
+    assert!(matches!(create(&mut rows, 3), Err(Rejection::LimitReached { limit: 2, .. })));
+
+    run(&mut rows, CLUSTER, set_quota(None)).unwrap();
+    create(&mut rows, 3).unwrap();
+    run(&mut rows, CLUSTER, Action::Setup(SetupCommand::RevokeToken(token))).unwrap();
+
+    assert_eq!(run(&mut rows, CLUSTER, set_quota(Some(9))), Err(Rejection::NotFound(Noun::TenantToken)));
+    assert_eq!(tenant_token::list_accounts(&rows, token), Ok(vec![id(1), id(2), id(3)]));
+    assert_eq!(tenant_token::of_account(&rows, id(3)), Ok(Some(token)));
+    assert_eq!(tenant_token::find_usage(&rows, token).unwrap().unwrap().created, 3);
+}
+
+#[test]
+fn a_restore_treats_a_suspended_account_like_a_closed_one() {
+    let mut rows = new_cluster();
+    run(&mut rows, id(1), create(1, "one")).unwrap();
+    let prefix = prefix_of(id(1));
+    let backup = rows.rows.iter().filter_map(|(key, row)| {
+        Some(RestoredRow { key: key.strip_prefix(&prefix[..])?.to_vec(), value: row.value.clone() })
+    });
+    let backup: Vec<RestoredRow> = backup.collect();
+    run(&mut rows, id(1), Action::Setup(SetupCommand::SetSuspended(true))).unwrap();
+
+    let restore = RestoreId::new(Uuid::from_u128(1));
+    let count = backup.len() as u64;
+    for action in [
+        Action::BeginRestore { id: restore },
+        Action::RestoreRows(NewPart { id: restore, number: 0, rows: backup }),
+        Action::FinishRestore(WholeRestore { id: restore, parts: 1, rows: count, backup: 1 }),
+    ] {
+        run(&mut rows, id(1), action).unwrap();
+    }
+
+    account::open_account(&rows, id(1)).unwrap();
+    assert_eq!(account::find_by_root_email(&rows, &person(1).email.unwrap()), Ok(Some(id(1))));
+}

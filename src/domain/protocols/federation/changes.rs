@@ -6,7 +6,7 @@ use super::protocol::{Protocol, ProtocolChanges, ProviderKind};
 use super::provider::{
     self, GroupMapping, LinkPolicy, MAX_PROVIDERS, Provider, ProviderId, ProviderRef, ProviderState,
 };
-use super::{options, routing, sessions};
+use super::{enforcement, options, routing, sessions};
 use crate::compatibility::{self, UNROUTED_PROVIDER};
 use crate::configuration::{self, Object};
 use crate::directory::ldap;
@@ -104,13 +104,14 @@ pub(super) fn update(
 }
 
 pub(super) fn delete(context: &mut Context<'_>, provider: &ProviderRef) -> Result<Reply, Rejection> {
-    provider::existing(context.rows, context.account, provider)?;
+    let deleted = provider::existing(context.rows, context.account, provider)?;
     configuration::forget(context, &Object::Provider(provider.clone()))?;
     tables::PROVIDER.delete(context.rows, context.account, provider.id.as_str().as_bytes());
     tables::PROVIDER_STATE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());
     tables::PROVIDER_FAILURE.delete(context.rows, context.account, provider.uid.uuid().as_bytes());
     options::forget(context, provider.uid);
     routing::forget(context, provider.uid)?;
+    enforcement::forget(context, &deleted)?;
     crate::saml::key::forget(context, &crate::saml::key::Owner::Provider(provider.clone()))?;
     ldap::provider_deleted(context, provider.uid)?;
     sessions::sweep(context, provider.uid, None)?;
@@ -125,6 +126,8 @@ pub(super) fn save(context: &mut Context<'_>, provider: &Provider) -> Result<(),
             crate::end_date::guard::check_takeover(context, *group)?;
         }
     }
+
+    enforcement::index(context, provider, before.as_ref().map_or(&[], |row| row.value.domains.as_slice()))?;
 
     let uid = provider.uid.uuid().as_bytes();
     if let Some(before) = before {

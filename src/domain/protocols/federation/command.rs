@@ -8,7 +8,7 @@ use super::failure::RejectedResponse;
 use super::options::{self, ProviderOptions};
 use super::provider::{self, ProviderId, ProviderRef};
 use super::routing::ProviderFlag;
-use super::{connect, failure, former_owner, identity, routing, saml, sessions};
+use super::{connect, exclusive, failure, former_owner, identity, routing, saml, sessions};
 use crate::authority::{Me, permission, system_only};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use crate::saml::Certificate;
@@ -125,6 +125,61 @@ impl FederationCommand {
             None => Self::UpdateProvider { provider, changes },
         }
     }
+
+    fn run(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
+        match self {
+            Self::CreateProvider(new) => changes::create(context, new),
+            Self::UpdateProvider { provider, changes } => changes::update(context, provider, changes),
+            Self::CreateProviderWithOptions { new, options } => {
+                options::create_provider(context, new, *options)
+            }
+            Self::UpdateProviderWithOptions { provider, changes, options } => {
+                options::update_provider(context, provider, changes, *options)
+            }
+            Self::CreateHiddenProvider { new, options } => {
+                create_with_flags(context, new, *options, &[ProviderFlag::Hidden(true)])
+            }
+            Self::CreateProviderWithFlags { new, options, flags } => {
+                create_with_flags(context, new, *options, flags)
+            }
+            Self::UpdateProviderWithHidden { provider, changes, options, is_hidden } => {
+                update_with_flags(context, provider, changes, *options, &[ProviderFlag::Hidden(*is_hidden)])
+            }
+            Self::UpdateProviderWithFlags { provider, changes, options, flags } => {
+                update_with_flags(context, provider, changes, *options, flags)
+            }
+            Self::DeleteProvider { provider } => changes::delete(context, provider),
+            Self::AddIdentity { user, provider, subject } => {
+                let provider = provider::existing(context.rows, context.account, provider)?;
+                former_owner::forget(context, provider.uid, identity::id_of(provider.uid, subject))?;
+                identity::add_with_notice(
+                    context,
+                    *user,
+                    &provider,
+                    subject,
+                    identity::AddedBy::Administrator,
+                )
+                .map(Reply::Changed)
+            }
+            Self::RemoveIdentity { user, provider, identity } => {
+                identity::remove(context, *user, provider, *identity)
+            }
+            Self::Connect { user, attempt, assertion } => {
+                connect::connect(context, *user, *attempt, assertion)
+            }
+            Self::Confirm { user, attempt, assertion } => {
+                connect::confirm(context, *user, *attempt, assertion)
+            }
+            Self::ContinueSweep => sessions::resume(context),
+            Self::RecordFailure { provider, detail } => failure::record(context, provider, detail),
+            Self::RecordRejection { provider, rejected } => {
+                failure::record_rejection(context, provider, rejected)
+            }
+            Self::RefreshCertificates { provider, version, certificates } => {
+                saml::refresh(context, provider, *version, certificates)
+            }
+        }
+    }
 }
 
 impl Rule for FederationCommand {
@@ -235,58 +290,7 @@ impl Rule for FederationCommand {
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
-        match self {
-            Self::CreateProvider(new) => changes::create(context, new),
-            Self::UpdateProvider { provider, changes } => changes::update(context, provider, changes),
-            Self::CreateProviderWithOptions { new, options } => {
-                options::create_provider(context, new, *options)
-            }
-            Self::UpdateProviderWithOptions { provider, changes, options } => {
-                options::update_provider(context, provider, changes, *options)
-            }
-            Self::CreateHiddenProvider { new, options } => {
-                create_with_flags(context, new, *options, &[ProviderFlag::Hidden(true)])
-            }
-            Self::CreateProviderWithFlags { new, options, flags } => {
-                create_with_flags(context, new, *options, flags)
-            }
-            Self::UpdateProviderWithHidden { provider, changes, options, is_hidden } => {
-                update_with_flags(context, provider, changes, *options, &[ProviderFlag::Hidden(*is_hidden)])
-            }
-            Self::UpdateProviderWithFlags { provider, changes, options, flags } => {
-                update_with_flags(context, provider, changes, *options, flags)
-            }
-            Self::DeleteProvider { provider } => changes::delete(context, provider),
-            Self::AddIdentity { user, provider, subject } => {
-                let provider = provider::existing(context.rows, context.account, provider)?;
-                former_owner::forget(context, provider.uid, identity::id_of(provider.uid, subject))?;
-                identity::add_with_notice(
-                    context,
-                    *user,
-                    &provider,
-                    subject,
-                    identity::AddedBy::Administrator,
-                )
-                .map(Reply::Changed)
-            }
-            Self::RemoveIdentity { user, provider, identity } => {
-                identity::remove(context, *user, provider, *identity)
-            }
-            Self::Connect { user, attempt, assertion } => {
-                connect::connect(context, *user, *attempt, assertion)
-            }
-            Self::Confirm { user, attempt, assertion } => {
-                connect::confirm(context, *user, *attempt, assertion)
-            }
-            Self::ContinueSweep => sessions::resume(context),
-            Self::RecordFailure { provider, detail } => failure::record(context, provider, detail),
-            Self::RecordRejection { provider, rejected } => {
-                failure::record_rejection(context, provider, rejected)
-            }
-            Self::RefreshCertificates { provider, version, certificates } => {
-                saml::refresh(context, provider, *version, certificates)
-            }
-        }
+        exclusive::keep_caller(context, |context| self.run(context))
     }
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {

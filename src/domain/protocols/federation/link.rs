@@ -5,10 +5,13 @@
 //! | the identity is known | its user, whatever the email address is now |
 //! | a directory with this provider manages the user | linked |
 //! | no email address, or one that `domains` does not allow | denied |
-//! | the address is free | a new user, if the provider creates users |
+//! | the address is free | a new user, if the provider creates users and no other one covers the domain |
 //! | `verified-email`, the provider is authoritative, and the user is no administrator | linked |
 //! | the same, but a stranger may have registered the address | linked and cleared, unless the user has a factor |
 //! | otherwise | the user must confirm the link by a sign-in; with `never`, denied |
+//!
+//! A user whom the [address binds](exclusive) to the provider has no sign-in to confirm with. So `confirm` counts as `verified-email`
+//! for that user, and the last result is a denial.
 //!
 //! A free address at a provider that creates no users gets the last result too, so that it does not reveal who has a user.
 
@@ -148,27 +151,38 @@ fn by_email(
             tables::USER_EMAIL.has(rows, account, key.as_bytes())
                 || tables::USER_NAME.has(rows, account, key.as_bytes())
         });
-        return if provider.creates_users && !is_taken {
+        return if provider.creates_users
+            && !is_taken
+            && exclusive::allows_new(rows, account, &email.address, provider)?
+        {
             Ok(Decision::Create)
         } else {
             Err(not_linked(provider))
         };
     };
-    if provider.link != LinkPolicy::VerifiedEmail
-        || !assertion.is_authoritative(provider, &[])
+
+    let is_authoritative = assertion.is_authoritative(provider, &[]);
+    let is_bound = is_authoritative && exclusive::binds_by_address(rows, account, &user, provider)?;
+    let links_by_address = match provider.link {
+        LinkPolicy::VerifiedEmail => is_authoritative,
+        LinkPolicy::Confirm => is_bound,
+        LinkPolicy::Never => false,
+    };
+    let denial = if is_bound { Denial::NotLinked.into() } else { not_linked(provider) };
+    if !links_by_address
         || user.is_root
         || effective::is_privileged(rows, account, user.id)?
         || has_identity_at(rows, account, user.id, provider)?
         || may_be_intruders_address(rows, account, &user)?
     {
-        return Err(not_linked(provider));
+        return Err(denial);
     }
     if !openid::email::is_claimed(rows, account, &user)? {
         return Ok(Decision::Link(user.id));
     }
     // A passkey for another host counts too: it would sign the stranger in if the cluster moved back there.
     if factor::list(rows, account, user.id)?.iter().any(|factor| !factor.is_waiting()) {
-        Err(not_linked(provider))
+        Err(denial)
     } else {
         Ok(Decision::LinkAndClear(user.id))
     }

@@ -4,18 +4,21 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::changes;
 use super::provider::{self, Provider, ProviderRef};
+use super::{changes, enforcement};
 use crate::compatibility::UNROUTED_PROVIDER;
 use crate::rows::tables;
-use crate::{AccountId, Context, ProviderUid, Read, Rejection};
+use crate::{AccountId, Context, Email, ProviderUid, Read, Rejection};
 
-/// A change of how the sign-in page leads to a provider. New variants go at the end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A change of how the sign-in page leads to a provider, or of whom it binds. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ProviderFlag {
     Hidden(bool),
     /// See [`is_routed`].
     Routed(bool),
+    /// This and the next: see [`super::Enforcement`].
+    CoversDomains(bool),
+    Exempt(Vec<Email>),
 }
 
 /// The enabled providers that have a sign-in page, ordered by ID.
@@ -51,9 +54,15 @@ pub(super) fn set_flags(
 ) -> Result<bool, Rejection> {
     let mut is_changed = false;
     for flag in flags {
-        is_changed |= match *flag {
-            ProviderFlag::Hidden(hides) => set_hidden(context, provider, hides)?,
-            ProviderFlag::Routed(routes) => set_routed(context, provider, routes)?,
+        is_changed |= match flag {
+            ProviderFlag::Hidden(hides) => set_hidden(context, provider, *hides)?,
+            ProviderFlag::Routed(routes) => set_routed(context, provider, *routes)?,
+            ProviderFlag::CoversDomains(covers) => {
+                enforcement::change(context, provider, |stored| stored.covers_domains = *covers)?
+            }
+            ProviderFlag::Exempt(emails) => {
+                enforcement::change(context, provider, |stored| stored.exempt.clone_from(emails))?
+            }
         };
     }
     Ok(is_changed)

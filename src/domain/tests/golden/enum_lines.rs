@@ -126,7 +126,7 @@ fn access_lines(text: &mut String) {
     variants_of("LdapSyncState", &ldap_sources::STATES, text);
     variants_of("FederationCommand", &federation::commands(), text);
     variants_of("ProviderStep", &federation::steps(), text);
-    variants_of("ProviderFlag", &federation::FLAGS, text);
+    variants_of("ProviderFlag", &federation::flags(), text);
     variants_of("ProviderKind", federation::KINDS, text);
     variants_of("OAuthKind", &federation::OAUTH_KINDS, text);
     variants_of("ProviderProtocol", &federation::protocols(), text);

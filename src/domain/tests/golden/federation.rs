@@ -159,7 +159,16 @@ pub(super) const DENIALS: [Denial; 10] = [
     Denial::EndDatePassed,
 ];
 
-pub(super) const FLAGS: [ProviderFlag; 2] = [ProviderFlag::Hidden(true), ProviderFlag::Routed(true)];
+const FLAGS: [ProviderFlag; 2] = [ProviderFlag::Hidden(true), ProviderFlag::Routed(true)];
+
+pub(super) fn flags() -> Vec<ProviderFlag> {
+    let of_enforcement = [ProviderFlag::CoversDomains(true), ProviderFlag::Exempt(enforcement().exempt)];
+    [FLAGS, of_enforcement].concat()
+}
+
+pub(super) fn enforcement() -> crate::federation::Enforcement {
+    crate::federation::Enforcement { covers_domains: true, exempt: vec![super::samples::email()] }
+}
 
 pub(super) fn commands() -> Vec<FederationCommand> {
     let ProviderRef { id, uid } = reference();

@@ -290,6 +290,8 @@ pub(super) fn lines(text: &mut String) {
         UNCONFIRMED_MFA(&[7; 16]) = ();
         RETENTION_CHANGE(b"") = super::access_requests::retention_change();
         UNROUTED_PROVIDER(b"id") = true;
+        ENFORCEMENT(b"id") = federation::enforcement();
+        ENFORCED_DOMAIN(b"key") = federation::reference().id;
         UNCHECKED_CREATIONS(b"id") = true;
         ARRIVED_AT(&[]) = sample::at();
         TRUSTED_AUTHORS(b"id") = super::access_reviews::trusted_authors();
@@ -391,6 +393,14 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("LEASE_SETTING", rows, text);
     tables::TENANT_TOKEN.put(rows, b"hash", &Some(setup::tenant_token())).unwrap();
     put("TENANT_TOKEN", rows, text);
+    let usage =
+        crate::tenant_token::TokenUsage { name: sample::label(), max_accounts: Some(300), created: 2 };
+    tables::TOKEN_USAGE.put(rows, b"id", &usage).unwrap();
+    put("TOKEN_USAGE", rows, text);
+    tables::TOKEN_ACCOUNT.put(rows, b"key", &account).unwrap();
+    put("TOKEN_ACCOUNT", rows, text);
+    tables::ACCOUNT_TOKEN.put(rows, b"account", &setup::tenant_token().id).unwrap();
+    put("ACCOUNT_TOKEN", rows, text);
 }
 
 /// Removes the only row and writes it to the text.

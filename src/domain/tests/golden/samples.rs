@@ -486,7 +486,12 @@ pub(super) fn statuses() -> Vec<UserStatus> {
 }
 
 pub(super) fn account_states() -> Vec<AccountState> {
-    vec![AccountState::Open, AccountState::Closed { at: at() }, AccountState::Reopened { at: at() }]
+    vec![
+        AccountState::Open,
+        AccountState::Closed { at: at() },
+        AccountState::Reopened { at: at() },
+        AccountState::Suspended { at: at() },
+    ]
 }
 
 pub(super) fn algorithms() -> Vec<KeyAlgorithm> {

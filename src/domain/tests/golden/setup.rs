@@ -43,5 +43,7 @@ pub(super) fn commands() -> Vec<SetupCommand> {
         }),
         SetupCommand::RevokeToken(id),
         SetupCommand::CreateAccountWithToken { new, slug: Some(slug()), secret: secret() },
+        SetupCommand::SetTokenQuota { token: id, max_accounts: Some(300) },
+        SetupCommand::SetSuspended(true),
     ]
 }

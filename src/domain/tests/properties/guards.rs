@@ -11,6 +11,7 @@ mod company;
 mod coverage;
 mod deletions;
 mod end_dates;
+mod enforced_sso;
 mod governance;
 mod governance_histories;
 mod leavers;

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! create-provider corp kind=entra tenants=1,2 domains=x create=yes link=never map=eng:staff mfa=yes exclusive=yes
+//! enforce corp whole=yes exempt=ann@x,bo@x                              whom an exclusive provider binds
 //! via s1 corp ann email=ann@x verified=no groups=eng mfa=yes auth=30    a callback; a new user gets the subject as its label
 //! code s1 ann phone 100 after=provider                                  its second step
 //! [ann a1] confirm-link s1 ann                                          links what `via s1` could not
@@ -19,8 +20,8 @@ use crate::directory::{DirectoryChanges, DirectoryCommand};
 use crate::federation::failure::RejectedResponse;
 use crate::federation::{
     AssertedEmail, Assertion, FederationCommand, GroupMapping, LinkPolicy, NewProvider, OAuthChanges,
-    OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, ProviderOptions, ProviderProof,
-    ProviderRef, ProviderUrl, SamlChanges, Step, Wanted, failure, identity, provider, routing,
+    OAuthKind, ProtocolChanges, ProviderChanges, ProviderFlag, ProviderId, ProviderKind, ProviderOptions,
+    ProviderProof, ProviderRef, ProviderUrl, SamlChanges, Step, Wanted, failure, identity, provider, routing,
 };
 use crate::rows::tables;
 use crate::saml::Certificate;
@@ -48,6 +49,12 @@ pub(super) fn action(
             let changes = changes(words, labels);
             FederationCommand::update_provider(named(labels, first), changes, options(words))
         }
+        "enforce" => FederationCommand::UpdateProviderWithFlags {
+            provider: named(labels, first),
+            changes: Box::default(),
+            options: None,
+            flags: enforcement(words),
+        },
         "delete-provider" => FederationCommand::DeleteProvider { provider: named(labels, first) },
         "sweep-providers" => FederationCommand::ContinueSweep,
         "provider-fails" => {
@@ -228,6 +235,14 @@ fn options(words: &Words<'_>) -> Option<ProviderOptions> {
         sso_binding: if option == "post" { Binding::Post } else { Binding::Redirect },
         has_structured_groups: option == "structured",
     })
+}
+
+fn enforcement(words: &Words<'_>) -> Vec<ProviderFlag> {
+    let covers = words.option("whole").map(|text| ProviderFlag::CoversDomains(text == "yes"));
+    let routed = words.option("routed").map(|text| ProviderFlag::Routed(text == "yes"));
+    let exempt = list(words, "exempt")
+        .map(|all| ProviderFlag::Exempt(all.iter().map(|one| Email::parse(one.as_str()).unwrap()).collect()));
+    [covers, routed, exempt].into_iter().flatten().collect()
 }
 
 fn saml_changes(words: &Words<'_>) -> SamlChanges {

@@ -220,6 +220,7 @@ impl Runner {
                     "open".to_owned()
                 }
                 Some(account::AccountState::Closed { .. }) => "closed".to_owned(),
+                Some(account::AccountState::Suspended { .. }) => "suspended".to_owned(),
                 None => "none".to_owned(),
             },
             "root-email" => {
@@ -505,7 +506,6 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::ClusterInUse
         | Rejection::ManagedElsewhere
         | Rejection::PlanChanged
-        | Rejection::WouldLockOut(_)
         | Rejection::GroupCycle
         | Rejection::RevocationPending
         | Rejection::ProviderDenied(_)
@@ -513,6 +513,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::NoSmsGateway
         | Rejection::LastCredential
         | Rejection::NodeRemoved => format!("{rejection:?}"),
+        Rejection::WouldLockOut(_) => "WouldLockOut".to_owned(),
         Rejection::AddressChanged { .. } => "AddressChanged".to_owned(),
         Rejection::SmsLimit { seconds, .. } => format!("SmsLimit({seconds}s)"),
         Rejection::JoinToken(fault) => format!("{fault:?}"),

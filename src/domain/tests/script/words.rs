@@ -230,6 +230,9 @@ impl<'l> Words<'l> {
                 wrong: self.plain[2..].iter().map(|number| [number.parse().unwrap(); 16]).collect(),
             }),
             "open-key-account" => Action::OpenKeyAccount { key: secret(self.at(1)) },
+            "suspend-account" | "resume-account" => {
+                Action::Setup(crate::setup::SetupCommand::SetSuspended(self.verb() == "suspend-account"))
+            }
             "reopen" => Action::ReopenAccount(Reopening {
                 email: self.option("email").map(|email| Email::parse(email).unwrap()),
                 password: self.option("password").map(hash),

@@ -9,7 +9,8 @@ use crate::domain::compatibility::must_export_switch;
 use crate::domain::configuration::Object;
 use crate::domain::directory::ldap::{Ldap, Preset};
 use crate::domain::federation::{
-    GITHUB_API, OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, provider, routing,
+    GITHUB_API, OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, enforcement, provider,
+    routing,
 };
 use crate::domain::{Action, ProviderUid, Rejection, Sealed};
 use crate::http::problem::Problem;
@@ -47,7 +48,7 @@ impl Kind for Providers {
         for provider in provider::list(scope.rows, scope.account)?.into_iter().map(|row| row.value) {
             let shown = into_fields(json!(ProviderView::without_url(scope.rows, scope.account, &provider)?));
             let mut fields = without(shown, &["id", "last_failure", "created_at", "updated_at"]);
-            remove_defaults(&mut fields, &json!({"route_by_domain": true}));
+            remove_defaults(&mut fields, &json!({"route_by_domain": true, "enforce_for_domains": false}));
             if let Some(preset) = provider.ldap().map(|ldap| ldap.preset) {
                 let filters =
                     json!({"users_filter": preset.users_filter(), "groups_filter": preset.groups_filter()});
@@ -65,6 +66,8 @@ impl Kind for Providers {
             let has_effect = provider.is_exclusive && provider.has_sign_in_page();
             let is_exported = has_effect && must_export_switch(scope.rows, !is_routed)?;
             let entry = entry.with_switch("route_by_domain", is_exported.then_some(is_routed));
+            let covers_domains = enforcement::of(scope.rows, scope.account, provider.uid)?.covers_domains;
+            let entry = entry.with_switch("enforce_for_domains", covers_domains.then_some(true));
             entries.push(match secret_field(provider.kind()).zip(provider.protocol.secret()) {
                 Some((field, sealed)) => entry.with_secret(field, has_secret.then_some(sealed.as_bytes())),
                 None => entry,
@@ -185,6 +188,7 @@ fn defaults(kind: ProviderKind) -> Value {
         "groups": null,
         "trust_mfa": false,
         "exclusive": false,
+        "exempt_emails": [],
         "hidden": false,
     }));
     all.extend(into_fields(match kind {

@@ -1,9 +1,10 @@
 //! Whether a cluster of a given level can decode a value, for the types that got new variants after their table.
 
 use crate::access_review::store::ReviewPart;
+use crate::account::Account;
 use crate::credential::{Cause, LastingRevocation};
 use crate::ldap::app_password::AppPassword;
-use crate::level::{CLIENT_SESSIONS, GUARDS, LATIN_NAMES, REVOKED_MIGRATIONS};
+use crate::level::{CLIENT_SESSIONS, GUARDS, LATIN_NAMES, REVOKED_MIGRATIONS, SUSPENSIONS};
 use crate::mail::outbox::Mail;
 use crate::openid::client::Client;
 use crate::openid::session::SessionProof;
@@ -29,6 +30,11 @@ pub(super) fn is_client(value: &[u8], level: u32) -> bool {
 /// Nor an app password that says whose MFA has created it.
 pub(super) fn is_app_password(value: &[u8], level: u32) -> bool {
     from_bytes::<AppPassword>(value).is_ok_and(|one| level >= GUARDS || one.is_by_provider_mfa.is_none())
+}
+
+/// Nor a suspended account.
+pub(super) fn is_account(value: &[u8], level: u32) -> bool {
+    from_bytes::<Account>(value).is_ok_and(|account| level >= SUSPENSIONS || !account.is_suspended())
 }
 
 /// Nor a gateway with an API key.

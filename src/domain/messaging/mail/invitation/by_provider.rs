@@ -4,15 +4,14 @@
 //! with a link by email address, its word never gives administrative rights.
 
 use super::{
-    Invitation, end, find_pending_date, find_sent_to, gives_administration, join_groups, profile,
+    Invitation, end, find_pending_date, find_sent_to, give_date, gives_administration, join_groups, profile,
     record_inviter,
 };
-use crate::audit::changes::BY_INVITATION;
 use crate::effective::{Grantor, Source};
-use crate::federation::{Denial, OAuthKind, Provider, ProviderKind};
+use crate::federation::{Denial, Provider};
 use crate::{
-    AccountId, Context, Email, Principal, Read, Rejection, Timestamp, UserId, audit, end_date, guard,
-    language, level, membership,
+    AccountId, Context, Email, Principal, Read, Rejection, Timestamp, UserId, audit, guard, language, level,
+    membership,
 };
 
 /// The invitation to this address, if a sign-in at the provider can accept it.
@@ -25,7 +24,7 @@ pub fn find_acceptable(
 ) -> Result<Option<Invitation>, Rejection> {
     let owns_address = provider.is_exclusive
         && provider.has_domain_of(email.as_str())
-        && !matches!(provider.kind(), ProviderKind::OAuth(OAuthKind::GitHub | OAuthKind::Apple));
+        && provider.kind().can_cover_domains();
     if !owns_address || !provider.creates_users || level::of(rows)? < level::INVITATIONS_BY_SSO {
         return Ok(None);
     }
@@ -56,7 +55,7 @@ pub(crate) fn apply(
     {
         accept(context, user, &invitation)?;
     }
-    date.map_or(Ok(()), |date| end_date::inherit(context, user, date, BY_INVITATION))
+    give_date(context, user, date)
 }
 
 fn accept(context: &mut Context<'_>, user: UserId, invitation: &Invitation) -> Result<(), Rejection> {

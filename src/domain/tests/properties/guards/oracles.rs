@@ -278,7 +278,7 @@ fn trusts_mfa(rows: &dyn Read, idp: Idp) -> bool {
 }
 
 /// The reply, if the proof is accepted for this user.
-fn try_sign_in(trial: &mut Trial<'_>, id: UserId, proof: Proof) -> Option<Reply> {
+pub(super) fn try_sign_in(trial: &mut Trial<'_>, id: UserId, proof: Proof) -> Option<Reply> {
     let reply = trial.run(&Actor::Anonymous, open_browser(SessionId::new(FRESH), proof)).ok()?;
     let is_accepted = matches!(reply, Reply::SessionOpened { principal, .. } if principal == Principal::User(id))
         || matches!(reply, Reply::FactorNeeded { user, .. } if user == id);
@@ -286,7 +286,12 @@ fn try_sign_in(trial: &mut Trial<'_>, id: UserId, proof: Proof) -> Option<Reply>
 }
 
 /// Requests an email, and uses it.
-fn try_link(trial: &mut Trial<'_>, user: &user::User, purpose: Purpose, now: Timestamp) -> Option<Reply> {
+pub(super) fn try_link(
+    trial: &mut Trial<'_>,
+    user: &user::User,
+    purpose: Purpose,
+    now: Timestamp,
+) -> Option<Reply> {
     trial.run(&Actor::Anonymous, ask_for(purpose, user)).ok()?;
     let (link, _) = link::newest(&trial.rows(), acme(), user.id, purpose, now).unwrap()?;
     trial.run(&Actor::Anonymous, use_link(user.id, purpose, link, FRESH)).ok()
