@@ -12,6 +12,9 @@ use support::sms_gateway::Gateway;
 use crate::keystone::Desk;
 use crate::rodmena::Holder;
 
+/// Parts of the patterns of routes that take no body.
+const WITHOUT_BODY: [&str; 4] = ["/provisioning/", "/offboarding/", "{request}", "/confirm-credentials"];
+
 /// A request that would succeed if its sender may.
 #[derive(Clone, Debug)]
 pub(crate) struct Sample {
@@ -307,7 +310,7 @@ impl Things {
         };
         let path = route
             .pattern
-            .replace("{account}", &self.account.id)
+            .replace("{account}", if stops_account(route) { ABSENT_ACCOUNT } else { &self.account.id })
             .replace("{user}/offboarding/{client}", &format!("{}/offboarding/mail", self.leaver))
             .replace("{user}", if is_own(route) { "me" } else { &self.user.id })
             .replace("{factor}", &self.factor)
@@ -424,8 +427,7 @@ impl Things {
         let email = format!("{name}@stories.test");
         let account = &self.account;
         let credentials = json!({"email": account.email, "password": PASSWORD});
-        let without_body = ["/provisioning/", "/offboarding/", "{request}", "/confirm-credentials"];
-        if without_body.iter().any(|part| route.pattern.contains(part)) {
+        if WITHOUT_BODY.iter().any(|part| route.pattern.contains(part)) {
             return None;
         }
         let verb = route.pattern.rsplit('/').next().unwrap();
@@ -530,6 +532,13 @@ impl Things {
 /// and refused to operators for that reason alone.
 const ABSENT: u64 = 99;
 const ABSENT_TEXT: &str = "99";
+/// Likewise.
+const ABSENT_ACCOUNT: &str = "000000000099";
+
+/// Whether the route would end the sessions that the other requests need.
+fn stops_account(route: &Route) -> bool {
+    ["{account}/suspend", "{account}/close"].iter().any(|end| route.pattern.ends_with(end))
+}
 
 /// Whether a route about a node changes nothing of a cluster of voters that others need.
 fn is_harmless(route: &Route) -> bool {

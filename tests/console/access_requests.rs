@@ -168,6 +168,7 @@ async fn an_eligible_user_is_marked_and_keeps_the_input_while_verifying_a_factor
         page.form(&group).with(&[("reason", "Incident")]).submit(&mut ann).await.answers(422, "/factors");
 
     let phone = Phone::enrol(&world, &account, &user.token).await;
+    account.ask(&world, 0, "POST", "/users/ann/confirm-credentials").await.is(204);
     let kept = page.form(&group).submit(&mut ann).await.answers(401, "Nothing is lost");
     let page = ann.get(&format!("/oidc/{0}/sign-in?page=console&to=/me/{0}/signed-in", account.id)).await;
     let page = submit(&mut ann, &page, "sign-in", &[("login", "ann"), ("password", PASSWORD)]).await;

@@ -200,7 +200,7 @@ async fn a_pending_removal_needs_attention_after_the_close_until_it_is_done() {
 
     let mut ada = company.sign_in(&company.account.email).await;
     ada.get(REVIEW).await.says("Access at the close");
-    ada.get("/administrators").await.says("Can create and take over users");
+    ada.get("/administrators").await.says("Can take over users");
     ada.get("").await.says("still has the group").says("Remove the member in the directory");
 
     company.account.ask(&company.world, 0, "DELETE", "/users/amara").await.is(204);

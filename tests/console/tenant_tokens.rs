@@ -82,7 +82,8 @@ async fn an_operator_limits_a_token_and_stops_its_accounts() {
         let body = json!({"email": format!("it@{slug}.example"), "password": PASSWORD, "slug": slug});
         own.post(0, ACCOUNTS).by(&bearer).json(&body)
     };
-    create("acme").await.is(201);
+    let created = create("acme").await.is(201).json;
+    let acme = format!("/console/cluster/accounts/{}", created["account"]["id"].as_str().unwrap());
     assert_eq!(create("globex").await.text("code"), "limit_reached");
     visitor.send("POST", &page, &[("max_accounts", "many")]).await.answers(422, "whole number");
     visitor.send("POST", &page, &[("max_accounts", "")]).await.says("has no quota");
@@ -95,8 +96,8 @@ async fn an_operator_limits_a_token_and_stops_its_accounts() {
     own.get(0, "/v1/accounts/acme/users").by(&session).await.is(401);
     sign_in("globex").await.is(401);
 
-    visitor.send("GET", "/console/cluster/accounts/acme", &[]).await.says("It was suspended").says("shop");
-    visitor.send("POST", "/console/cluster/accounts/acme/resume", &[]).await.says("was resumed");
+    visitor.send("GET", &acme, &[]).await.says("It was suspended").says("shop");
+    visitor.send("POST", &format!("{acme}/resume"), &[]).await.says("was resumed");
     own.get(0, "/v1/accounts/acme/users").by(&session).await.is(401);
     sign_in("acme").await.is(200);
 

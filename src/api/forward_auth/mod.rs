@@ -120,7 +120,8 @@ fn begin_check<'c>(
     view: View,
 ) -> Result<(Check<'c>, Site), Problem> {
     let Some(urls) = api.app.openid_place(&view, request.account)? else {
-        let detail = "There is no such account, or an operator has not set the cluster's URL yet.";
+        let detail =
+            "There is no such account, it is suspended, or an operator has not set the cluster's URL yet.";
         return Err(Problem::forbidden("unknown_client", detail));
     };
     let site = match Site::find(&view, request.account, &request.client, &request.origin)? {

@@ -259,10 +259,7 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
         (Step::Confirm, Some(id)) => confirm(&visit, &caller, id, code).await,
         (Step::AddPasskey | Step::AddSecurityKey, _) => add_passkey(&visit, &caller, step).await,
         (Step::ConfirmAddress, _) => confirm_address(&visit, &caller, email, code).await,
-        (Step::Remove, Some(factor)) if is_confirmed => {
-            let removal = |user| factor::removal(user, factor, sign_out.is_some(), caller.session());
-            execute(&visit, &caller, removal).await
-        }
+        (Step::Remove, Some(id)) if is_confirmed => remove(&visit, &caller, id, sign_out.is_some()).await,
         (Step::Remove, Some(id)) => ask_before_removal(&visit, browser, id),
         (Step::Rename, Some(id)) => factor_names::rename(&visit, &caller, id).await,
         (Step::NewCodes, _) if is_confirmed => {
@@ -497,6 +494,20 @@ pub(super) async fn change(
     command: impl FnOnce(UserId) -> FactorCommand,
 ) -> Answer {
     execute(visit, caller, |user| Action::Factor(command(user))).await
+}
+
+async fn remove(visit: &Visit<'_>, caller: &Caller, id: FactorId, signs_out: bool) -> Answer {
+    let (principal, own) = (caller.principal(), caller.session());
+    let Principal::User(user) = principal else { return back(visit) };
+
+    // She may have removed it in another tab, without signing the phone out.
+    let is_gone = factor::find(&visit.view, visit.account, user, id)?.is_none();
+    let action = if is_gone && signs_out {
+        Action::EndSessions { principal, except: Some(own) }
+    } else {
+        factor::removal(user, id, signs_out, own)
+    };
+    execute(visit, caller, |_| action).await
 }
 
 async fn execute(visit: &Visit<'_>, caller: &Caller, action: impl FnOnce(UserId) -> Action) -> Answer {

@@ -238,7 +238,7 @@ async fn decide_at_issuer<T>(
 }
 
 pub fn not_configured() -> Problem {
-    let how = "There is no such account, or an operator has not set the cluster's URL yet: `conclave openid base \
+    let how = "There is no such account, it is suspended, or an operator has not set the cluster's URL yet: `conclave openid base \
         https://id.example.com`.";
     Problem::new(StatusCode::NOT_FOUND, "openid_not_configured", how)
 }

@@ -75,7 +75,7 @@ impl App {
         let list = stored.into_iter().map(|failure| SignInFailure::new(rows, account, failure, shows_ids));
 
         Ok(SignInFailures {
-            period: failures::kept_for(rows, account)?,
+            period: failures::kept_for(rows, account, self.now(newest))?,
             list: list.collect::<Result<_, _>>()?,
         })
     }

@@ -47,7 +47,7 @@ impl MachineRow {
     fn new(page: &Page<'_>, machine: ListedMachine) -> Self {
         let (kind, collection) = match machine.kind {
             MachineKind::ServiceAccount => ("Service account", "service-accounts"),
-            MachineKind::ScimClient => ("Can create and take over users", "directories"),
+            MachineKind::ScimClient => ("Can take over users", "directories"),
         };
         let mut paths = Paths::to_several(page, &machine.paths, PATHS);
         paths.is_cut = machine.are_paths_cut;

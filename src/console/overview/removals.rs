@@ -18,9 +18,14 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
     }
 
     let (rows, account) = (page.view.clone(), page.account);
-    let found =
-        page.app.scans.run(account, move || run_optional(|| list_pending_removals(&rows, account))).await?;
-    let mut pending = found.transpose()?.unwrap_or_default();
+    let found = page
+        .app
+        .scans
+        .run(account, move || run_optional(|| list_pending_removals(&rows, account, |_| true)))
+        .await?;
+    let Some(mut pending) = found.transpose()? else {
+        return Ok(vec![summarize("Too many removals to check")]);
+    };
     pending.sort_by_key(|grant| grant.review);
 
     let names = Names::new(page)?;
@@ -30,19 +35,21 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<Vec<Issue>, Problem> {
         .map(|grant| describe(page, &names, grant))
         .collect::<Result<Vec<_>, _>>()?;
     if pending.len() > LINES {
-        issues.push(Issue {
-            tone: "warn",
-            icon: "user",
-            title: format!(
-                "{} pending",
-                counted(pending.len() - LINES, "more removal is", "more removals are")
-            ),
-            hint: "Reviewers have rejected this access, and it still works".to_owned(),
-            path: "access-reviews".to_owned(),
-            button: "Review",
-        });
+        let more = counted(pending.len() - LINES, "more removal is", "more removals are");
+        issues.push(summarize(&format!("{more} pending")));
     }
     Ok(issues)
+}
+
+fn summarize(title: &str) -> Issue {
+    Issue {
+        tone: "warn",
+        icon: "user",
+        title: title.to_owned(),
+        hint: "Reviewers have rejected this access, and it may still work".to_owned(),
+        path: "access-reviews".to_owned(),
+        button: "Review",
+    }
 }
 
 fn describe(page: &Page<'_>, names: &Names<'_>, grant: &RejectedGrant) -> Result<Issue, Problem> {

@@ -1,8 +1,8 @@
 //! Names the users in the domains of an exclusive provider who are not linked to it: they either bypass it, or depend on a link.
 
+use crate::domain::UserId;
 use crate::domain::authority::permission;
-use crate::domain::federation::{Enforcement, LinkPolicy, Provider, exclusive};
-use crate::domain::{UserId, effective};
+use crate::domain::federation::{Enforcement, LinkPolicy, Provider, exclusive, link};
 use crate::http::problem::Problem;
 use crate::page::Page;
 
@@ -45,8 +45,8 @@ impl UnlinkedUsers {
         let found = exclusive::list_unlinked(page.view, page.account, provider, NAMED)?;
         listed.is_complete = found.is_complete;
         for user in found.users {
-            let needs_help = provider.link == LinkPolicy::Never
-                || effective::is_privileged(page.view, page.account, user.id)?;
+            let needs_help =
+                provider.link == LinkPolicy::Never || link::resists_link(page.view, page.account, &user)?;
             listed.users.push(UnlinkedUser {
                 id: user.id,
                 email: user.email.map(String::from).unwrap_or_default(),

@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use crate::access_policy::administration;
-use crate::access_request::eligibility::Activatable;
+use crate::access_request::activation;
 use crate::delegation::{self, Managed};
 use crate::group::nested::{self, Reached};
 use crate::openid::api_access::{self, Limit};
@@ -29,7 +29,7 @@ use crate::rule::Callers;
 use crate::settings::{Registration, SettingsChanges};
 use crate::user::UserStatus;
 use crate::{
-    AccountId, Action, Actor, Context, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
+    AccountId, Action, Actor, Context, GroupId, Noun, Principal, Rejection, RoleName, SecretHash, SessionId,
     Timestamp, UserId, account, directory, effective, group, holder, level, membership, role, self_service,
     session, sign_in,
 };
@@ -196,7 +196,7 @@ pub(crate) fn authorize(
                     is_root: *is_root,
                     limit,
                     is_withheld,
-                    counts_eligibility: false,
+                    activated: Vec::new(),
                     known: Rc::clone(known),
                 };
 
@@ -289,7 +289,8 @@ pub(crate) struct Me<'a> {
     is_root: bool,
     limit: Option<Limit>,
     is_withheld: bool,
-    counts_eligibility: bool,
+    /// Groups that count although the principal is no member: see [`Me::of_author`].
+    activated: Vec<GroupId>,
     known: Rc<KnownRights>,
 }
 
@@ -304,20 +305,26 @@ impl<'a> Me<'a> {
             is_root,
             limit: None,
             is_withheld: false,
-            counts_eligibility: false,
+            activated: Vec::new(),
             known: Rc::default(),
         })
     }
 
-    /// The author of something that acts later, such as an invitation or a review. What a user can activate counts too: the
-    /// activation in which she has created it is soon over.
+    /// The author of something that acts later, such as an invitation or a review. An activation in which she has created it is soon
+    /// over, so it counts for as long as she could repeat it. Mere eligibility does not, or her password would replace her MFA.
     pub(crate) fn of_author(
         rows: &'a dyn Read,
         account: AccountId,
         who: &'a Principal,
+        created_at: Timestamp,
     ) -> Result<Self, Rejection> {
-        let counts_eligibility = level::of(rows)? >= level::ELIGIBLE_AUTHORS;
-        Ok(Self { counts_eligibility, ..Self::of(rows, account, who)? })
+        let me = Self::of(rows, account, who)?;
+        match *who {
+            Principal::User(user) if level::of(rows)? >= level::ELIGIBLE_AUTHORS => {
+                Ok(Self { activated: activation::list_repeatable(rows, account, user, created_at)?, ..me })
+            }
+            Principal::User(_) | Principal::Service(_) | Principal::Subject(_) => Ok(me),
+        }
     }
 
     /// The caller of a command, if it is signed in.
@@ -471,8 +478,13 @@ impl<'a> Me<'a> {
 
     /// Whether the decision would be another one with all rights. That one stays secret: it may reveal what the target holds.
     fn is_due_to_policy(&self, action: &Action, rejection: &Rejection) -> bool {
-        let unrestricted =
-            Self { is_withheld: false, limit: self.limit.clone(), known: Rc::default(), ..*self };
+        let unrestricted = Self {
+            is_withheld: false,
+            limit: self.limit.clone(),
+            activated: self.activated.clone(),
+            known: Rc::default(),
+            ..*self
+        };
         unrestricted.may(action).as_ref() != Err(rejection)
     }
 
@@ -508,9 +520,7 @@ impl<'a> Me<'a> {
         }
 
         let mut own = group::groups_of(self.rows, self.account, self.principal)?;
-        if let (Principal::User(user), true) = (*self.principal, self.counts_eligibility) {
-            own.extend(Activatable::read(self.rows, self.account, user)?.ids());
-        }
+        own.extend(&self.activated);
         let groups = nested::above_any(self.rows, self.account, own)?;
         Ok(self.known.groups.get_or_init(|| groups))
     }

@@ -295,7 +295,7 @@ pub(crate) fn give_on(
 }
 
 /// Whether the user is an operator, holds an administrative permission, or manages roles or groups, or may activate that.
-pub fn is_privileged(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
+pub(crate) fn is_privileged(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
     has_administrative_rights(rows, account, &Principal::User(id))
 }
 

@@ -235,13 +235,13 @@ pub const ELIGIBILITY_GRANTORS: u32 = 9;
 pub const KEPT_MEMBER_DATES: u32 = 9;
 /// Only a trusted import reuses the ID of a user whom a restore has removed.
 pub const FORMER_USER_IDS: u32 = 9;
-/// A configuration must adopt a group again that a lesser administrator has renamed.
+/// A lesser administrator cannot pass off a group or a service account as the one that configuration files mean.
 pub const RENAMED_ADOPTIONS: u32 = 9;
 /// A session ends with a group or a role that its claims have named: see [`crate::openid::claimed`].
 pub const CLAIMED_GRANTS: u32 = 9;
 /// `strict_mfa` of a group that users activate, and the email about an activation.
 pub const STRICT_MFA: u32 = 9;
-/// An author keeps the rights that she can activate.
+/// An author keeps the rights of her activation while she could repeat it.
 pub const ELIGIBLE_AUTHORS: u32 = 9;
 /// A shorter retention waits: see [`crate::audit::retention`]. The reasons of access requests stay with the login of a deleted user.
 pub const RETENTION_DELAY: u32 = 9;

@@ -106,8 +106,12 @@ impl<'r> Decider<'r> {
         let subject = matter.subject();
         let list_authors = |principal| trusted::list_password_authors(self.rows, self.account, principal);
 
-        Ok(list_authors(self.principal)?.contains(&subject)
-            || (list_authors(subject)?.contains(&self.principal) && matter.is_administrative()?))
+        for one in &self.behind {
+            if list_authors(*one)?.contains(&subject) {
+                return Ok(true);
+            }
+        }
+        Ok(list_authors(subject)?.contains(&self.principal) && matter.is_administrative()?)
     }
 
     /// The decider's own user counts too, because the tie may be that of an application.

@@ -394,6 +394,13 @@ fn may_update(me: &Me<'_>, group: GroupId, changes: &GroupChanges) -> Result<(),
         return Ok(());
     }
     me.write_group(group)?;
+
+    // Configuration files do too, and would fill it with the members that they mean for another group.
+    if level::of(me.rows())? >= level::RENAMED_ADOPTIONS {
+        select_administrative(me.rows(), me.account(), [group])?
+            .into_iter()
+            .try_for_each(|id| me.give_group(id))?;
+    }
     me.manage_all_if_strict()
 }
 

@@ -239,7 +239,7 @@ impl Author {
     /// The author with its present rights. Rejects one who could no longer start the import.
     fn me<'a>(&'a self, rows: &'a dyn Read, account: AccountId) -> Result<Me<'a>, Rejection> {
         let limit = self.limit.as_ref().map(|mark| mark.limit(rows, account, self.session)).transpose()?;
-        Ok(Me::of_author(rows, account, &self.principal)?.limited(limit.flatten()))
+        Ok(Me::of(rows, account, &self.principal)?.limited(limit.flatten()))
     }
 }
 

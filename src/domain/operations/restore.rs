@@ -258,6 +258,7 @@ pub fn renew(
                 address: None,
             };
             crate::access_request::guard::conclude_restore(&mut context)?;
+            crate::audit::retention::announce_again(&mut context)?;
         }
         dropped.recovery_secrets += u64::from(drop_recovery(rows, account)?);
         webhook::renew(rows, account, at, matches!(why, Renewal::Restored { .. }))?;

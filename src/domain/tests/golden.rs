@@ -146,7 +146,7 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("SourceKind", variants::of::<crate::password_source::SourceKind>().len(), 4),
         ("Why", variants::of::<crate::lockout::Why>().len(), 7),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 39),
+        ("TextKind", variants::of::<TextKind>().len(), 41),
     ];
     for (name, now, then) in counts {
         assert_eq!(
@@ -167,6 +167,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         mails::mail_commands().into_iter().map(Action::Mail).collect(),
         mails::link_commands().into_iter().map(Action::Link).collect(),
         console::actions(),
+        sample::trail_commands().into_iter().map(Action::Trail).collect(),
         sample::restore_commands().into_iter().map(Action::Restore).collect(),
         setup::commands().into_iter().map(Action::Setup).collect(),
         access::actions(),

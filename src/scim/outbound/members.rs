@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::exchange::{Boxed, Rejection, Written, encode, read_id};
 use super::field::to_text;
 use super::groups::GROUPS;
+use super::replacement::out_of_reach;
 use super::search::filter_query;
 use super::{Client, Dialect, Error, MemberSet, Transport};
 use crate::{Object, ResourceType, value};
@@ -155,9 +156,7 @@ impl<T: Transport> Client<T> {
         if matches!(first, Effect::Rejected(rejection) if rejection.status == 404)
             && self.is_out_of_reach(group).await?
         {
-            return Err(Error::rejected(
-                "The application has no PATCH, and does not show the members of the group.",
-            ));
+            return Err(out_of_reach());
         }
 
         // A PATCH is atomic, so one user who is no member has failed the others.

@@ -38,8 +38,16 @@ impl<T: Transport> Client<T> {
             return Ok(Written::Shown(group));
         }
 
+        let was_listed = find_list(&group).is_some();
         group.members_json = Some(merge_members(&group, added, removed).map_err(|_| not_scim())?);
-        self.put(GROUPS, id, group).await
+        let written = self.put(GROUPS, id, group).await?;
+
+        // An application that does not know the search may have answered it with an empty list.
+        if !was_listed && !matches!(written, Written::Rejected(_)) && self.list_members(id).await?.is_empty()
+        {
+            return Err(out_of_reach());
+        }
+        Ok(written)
     }
 
     /// Whether a 404 for a PATCH leaves members that can be neither seen nor changed.
@@ -67,6 +75,10 @@ impl<T: Transport> Client<T> {
             Err(error) => Err(error),
         }
     }
+}
+
+pub(super) fn out_of_reach() -> Error {
+    Error::rejected("The application has no PATCH, and does not show the members of the group.")
 }
 
 fn find_list(group: &Document) -> Option<&str> {

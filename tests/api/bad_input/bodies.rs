@@ -8,7 +8,7 @@ use super::{Proofs, is_refused};
 use crate::requests::{Sample, Things};
 
 /// Members that may be left out of the sample requests.
-const OPTIONAL: [&str; 20] = [
+const OPTIONAL: [&str; 21] = [
     "expires_at",
     "create",
     "passwords",
@@ -29,6 +29,7 @@ const OPTIONAL: [&str; 20] = [
     "slug",
     "state",
     "parents",
+    "max_accounts",
 ];
 
 /// Routes that answer any text with a 200 that says no, or with what they say to everybody.

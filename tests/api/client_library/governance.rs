@@ -56,7 +56,7 @@ async fn request_and_decide(account: &Account) {
     assert_eq!(all.get(second).await.unwrap().value.briefing.unwrap().earlier_requests[0].id, first);
 
     assert!(all.approve(second, Some(HOUR / 2), None).await.unwrap().active);
-    assert_eq!(own.cancel(second).await.unwrap().state, "canceled");
+    assert!(!own.cancel(second).await.unwrap().active);
 }
 
 async fn review_and_repeat(reviews: &AccessReviews) {

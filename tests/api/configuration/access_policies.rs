@@ -75,12 +75,6 @@ async fn slips_of_yaml_get_a_hint() {
 }
 
 /// Swaps the names of `Glass` and of `Mine`, to which the caller belongs.
-async fn swap_names(caller: &Pipeline) {
-    for (old, new) in [("Glass", "Old"), ("Mine", "Glass"), ("Old", "Mine")] {
-        caller.ask("PATCH", &format!("/groups/{old}")).json(&json!({"name": new})).await.is(200);
-    }
-}
-
 #[tokio::test]
 async fn a_group_that_takes_the_name_of_an_exempt_one_must_be_adopted() {
     for is_listed in [false, true] {
@@ -100,10 +94,15 @@ async fn a_group_that_takes_the_name_of_an_exempt_one_must_be_adopted() {
         admin.ask("PUT", "/groups/Mine/members/service-accounts/me").await.is(200);
         root.must_match(&config).await;
 
-        swap_names(&admin).await;
+        let rename = |by: &Pipeline, old: &str, new: &str| {
+            by.ask("PATCH", &format!("/groups/{old}")).json(&json!({"name": new}))
+        };
+        rename(&admin, "Glass", "Old").await.is(403);
+        rename(&root, "Glass", "Old").await.is(200);
+        rename(&admin, "Mine", "Glass").await.is(200);
 
         if is_listed {
-            has_errors(root.apply(&config).await, &[("groups.Glass", "adopt"), ("groups.Mine", "adopt")]);
+            has_errors(root.apply(&config).await, &[("groups.Glass", "adopt")]);
         } else {
             has_errors(
                 root.apply(&config).await,
@@ -113,4 +112,30 @@ async fn a_group_that_takes_the_name_of_an_exempt_one_must_be_adopted() {
             warns(root.apply(&config).await, "access_policies.mfa: 1 service account will gain an exemption");
         }
     }
+}
+
+#[tokio::test]
+async fn an_administrator_passes_no_group_off_as_one_that_gets_everything() {
+    let root = Pipeline::new().await;
+    root.ask("POST", "/roles").json(&json!({"name": "admin", "template": "administrator"})).await.is(201);
+    let [admin, colleague] = [
+        root.by(&root.account.service(&root.client, "admin", &["admin"]).await.token),
+        root.by(&root.account.service(&root.client, "colleague", &["admin"]).await.token),
+    ];
+    admin.ask("POST", "/groups").json(&json!({"name": "Owners"})).await.is(201);
+    admin.ask("PUT", "/groups/Owners/members/service-accounts/me").await.is(200);
+    admin.apply(&json!({"groups": {"Owners": {"adopt": true}}})).await.is(200);
+    colleague.apply(&json!({"groups": {"Owners": {"description": "Ours"}}})).await.is(200);
+
+    let config =
+        json!({"roles": {"owner": {"permissions": ["*"]}}, "groups": {"Owners": {"roles": ["owner"]}}});
+    has_errors(root.apply(&config).await, &[("groups.Owners", "adopt")]);
+
+    admin.ask("DELETE", "/groups/Owners/members/service-accounts/me").await.is(200);
+    root.apply(&config).await.is(200);
+    root.ask("PUT", "/groups/Owners/members/users/me").await.is(200);
+    root.apply(&config).await.is(200);
+
+    // Files that map or nest a group `Staff` would otherwise fill this one.
+    admin.ask("PATCH", "/groups/Owners").json(&json!({"name": "Staff"})).await.is(403);
 }

@@ -12,7 +12,7 @@ use crate::schema::resolve;
 
 /// The paths below an account whose bodies are sections, and the fields that a section has in another form.
 const SECTIONS: &[(&str, &[&str], &[&str])] = &[
-    ("settings", &["settings"], &["confirm"]),
+    ("settings", &["settings"], &["confirm", "confirm_retention"]),
     ("openid", &["openid"], &[]),
     ("roles", &["roles", "roles/{role}"], &["name", "add_permissions", "remove_permissions"]),
     ("groups", &["groups", "groups/{group}"], &["name"]),

@@ -45,7 +45,8 @@ async fn an_employee_asks_and_a_team_lead_without_permissions_approves() {
     let users = ask(&account.token, "GET", "/groups/AWS/users").await.is(200);
     assert_eq!(users.items()[0]["paths"][0]["steps"][0]["granted_by"]["text"], "lena (request)");
 
-    assert_eq!(ask(&ann, "POST", &format!("{path}/cancel")).await.is(200).json["state"], "canceled");
+    let ended = ask(&ann, "POST", &format!("{path}/cancel")).await.is(200).json;
+    assert_eq!((&ended["state"], &ended["removed"]), (&json!("approved"), &json!(true)));
     assert!(ask(&lena, "GET", "/groups/AWS/members").await.is(200).items().is_empty());
     let log = ask(&account.token, "GET", "/audit?limit=200").await.is(200).json.to_string();
     assert!(log.contains("access-request.approve") && !log.contains("A private matter"), "{log}");

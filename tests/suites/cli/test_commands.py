@@ -343,7 +343,7 @@ class Commands(unittest.TestCase):
         self.says("user offboard omar --strict", "Allowed, but never opened. Confirmed by ")
         (row,) = csv.DictReader(self.shell.run("user offboarding omar --strict --csv").splitlines())
         self.assertEqual((row["client_id"], row["evidence"], row["strict"]), ("aws", "confirmed", "true"))
-        self.says("user offboarding --csv", "<USER>", code=2)
+        self.says("user offboarding --since 2020-01-01 --csv", "omar")
 
     def test_provisioning_and_offboarding(self):
         shell, wiki = self.shell, ScimApplication(self)

@@ -82,6 +82,7 @@ class AccessAtTheClose(ReviewTest):
         firm = self.firm
         self.root.create_users(["bo", "cy"], "Ops")
         application, proxy = self.enterContext(firm.provision())
+        wait_for("the accounts", application.list_active, ["bo", "cy"])
         review = firm.start_review(self.stage.now() + HOUR_S)
         decide_items(firm.lena, review, bo="remove")
         wait_for("the deactivation", application.list_active, ["cy"])

@@ -28,12 +28,9 @@ pub(super) fn check_named_groups(
 
     for group in groups.into_iter().filter(|group| !checked.contains(group)) {
         let name = scope.group_names([group])?.pop_first().unwrap_or_default();
-        // An administrator can adopt a group under any configuration's name, although she may not be able to exempt it.
-        let is_adopted =
-            !matches!(right, GroupRight::Exemption(_)) && scope.has_adopted(&Object::Group(group))?;
 
         // A listed group needs an adoption of its own.
-        if !is_adopted
+        if !scope.has_adopted(&Object::Group(group))?
             && !item.listed_groups.contains(&Groups.key(&name))
             && has_holders(scope.rows, scope.account, group)?
         {

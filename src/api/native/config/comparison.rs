@@ -31,8 +31,8 @@ pub(super) struct Sides<'s> {
 
 impl Comparison {
     pub(super) fn new(drafted: Scope<'_>) -> Result<Self, Rejection> {
-        let mut rejected = access_review::list_pending_removals(drafted.rows, drafted.account)?;
-        rejected.retain(|grant| grant.find_object().is_some());
+        let can_be_listed = |grant: &RejectedGrant| grant.find_object().is_some();
+        let rejected = access_review::list_pending_removals(drafted.rows, drafted.account, can_be_listed)?;
         Ok(Self { changes: Vec::new(), listed: Vec::new(), notes: Vec::new(), claimed: 0, rejected })
     }
 

@@ -11,6 +11,7 @@ use super::guesses::ListedSecret;
 use super::schema::Schema;
 use crate::app::{App, Failure};
 use crate::auth::mint::Mint;
+use crate::domain::authority::{self, permission};
 use crate::domain::configuration::{self, Object};
 use crate::domain::{
     AccountId, Action, GroupId, Label, Principal, Read, Rejection, RoleName, Timestamp, group, role,
@@ -134,7 +135,9 @@ impl<'s> Scope<'s> {
     /// Until then, whoever created the object may still hold it, and be waiting for its rights.
     pub(super) fn has_adopted(self, object: &Object) -> Result<bool, Rejection> {
         let found = configuration::ownership_of(self.rows, self.account, object)?;
-        Ok(found.is_some_and(|one| one.is_adopted_by(self.configuration, self.caller)))
+        let holds_everything =
+            authority::holds(self.rows, self.account, &self.caller, permission::EVERYTHING)?;
+        Ok(found.is_some_and(|one| one.is_adopted_by(self.configuration, self.caller, holds_everything)))
     }
 
     pub(super) const fn names(self) -> Names<'s> {

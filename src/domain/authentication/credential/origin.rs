@@ -520,7 +520,7 @@ impl AuthorSet {
         target: Principal,
     ) -> Result<bool, Rejection> {
         for author in &self.principals {
-            if !is_allowed(Me::of_author(rows, account, author).and_then(|me| me.outrank(&target)))? {
+            if !is_allowed(Me::of(rows, account, author).and_then(|me| me.outrank(&target)))? {
                 return Ok(false);
             }
         }

@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::access_policy::report::{DENIED, REPORTED};
 use crate::audit::AuditRecord;
+use crate::audit::retention;
 use crate::openid::expiry::{self, Expires};
 use crate::rows::tables;
 use crate::{
-    AccountId, Actor, Context, Lifetime, Principal, Read, Rejection, Timestamp, UserId, ldap, level,
-    settings, user,
+    AccountId, Actor, Context, Lifetime, Principal, Read, Rejection, Timestamp, UserId, ldap, level, user,
 };
 
 /// Audit records that differ only in their time.
@@ -74,8 +74,8 @@ impl FailedSignIn {
 }
 
 /// How long a failure is kept: never longer than the audit log keeps sign-ins.
-pub fn kept_for(rows: &dyn Read, account: AccountId) -> Result<Lifetime, Rejection> {
-    Ok(settings::of(rows, account)?.retention.acts.min(MAX_AGE))
+pub fn kept_for(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Lifetime, Rejection> {
+    Ok(retention::in_force(rows, account, now)?.acts.min(MAX_AGE))
 }
 
 /// The failures of a user, the newest first.
@@ -88,7 +88,7 @@ pub fn list(
     let Some(row) = tables::FAILED_SIGN_INS.get(rows, account, user.uuid().as_bytes())? else {
         return Ok(Vec::new());
     };
-    let kept_for = kept_for(rows, account)?;
+    let kept_for = kept_for(rows, account, now)?;
     Ok(row.value.list.into_iter().filter(|failure| now < failure.last_at.plus(kept_for)).collect())
 }
 
@@ -123,7 +123,7 @@ pub(crate) fn note(context: &mut Context<'_>, record: &AuditRecord) -> Result<()
     }
     list.insert(0, new);
 
-    let expires_at = context.at.plus(kept_for(context.rows, context.account)?);
+    let expires_at = context.at.plus(kept_for(context.rows, context.account, context.at)?);
     expiry::put(context, &tables::FAILED_SIGN_INS, id.uuid().as_bytes(), &FailedSignIns { list, expires_at })
 }
 

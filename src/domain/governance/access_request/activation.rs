@@ -5,7 +5,8 @@
 
 use uuid::Uuid;
 
-use super::store::OpenIndex;
+use super::eligibility::Activatable;
+use super::store::{self, OpenIndex};
 use super::submission::check_room;
 use super::{AccessRequest, MAX_ACTIVATIONS, RequestRef, RequestState, decision, settings};
 use crate::factor::{self, unconfirmed};
@@ -13,7 +14,7 @@ use crate::guard::Diff;
 use crate::mail::administrators;
 use crate::mail::outbox::Notice;
 use crate::rows::tables;
-use crate::{AccountId, Context, Read, Rejection, Reply, UserId, group, level};
+use crate::{AccountId, Context, GroupId, Read, Rejection, Reply, Timestamp, UserId, group, level};
 
 const CONFIRMATION: &str =
     "an administrator who confirms your credentials, because your MFA was set up with only a password";
@@ -26,6 +27,22 @@ pub fn requires_mfa(rows: &dyn Read, account: AccountId, user: UserId) -> bool {
 /// Whether an activation was rejected because an administrator must first confirm the user's credentials.
 pub fn needs_confirmation(rejection: &Rejection) -> bool {
     matches!(rejection, Rejection::Forbidden(needed) if needed == CONFIRMATION)
+}
+
+/// The groups that the user had activated at that time, and can activate now.
+pub(crate) fn list_repeatable(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    at: Timestamp,
+) -> Result<Vec<GroupId>, Rejection> {
+    let mut groups = Vec::new();
+    for group in Activatable::read(rows, account, user)?.ids() {
+        let latest = store::find_latest_until(rows, account, user, group, at)?;
+        let end = latest.and_then(|one| Some(one.removed_at().unwrap_or(one.grant?.expires_at)));
+        groups.extend(end.filter(|end| at <= *end).map(|_| group));
+    }
+    Ok(groups)
 }
 
 /// The users for whom a command has begun such an activation (`true`), or ended one.

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{AccessRequest, MAX_REQUESTS_A_DAY, RequestRef};
 use crate::rows::tables;
-use crate::{AccessRequestId, AccountId, Context, GroupId, Read, Rejection, UserId};
+use crate::{AccessRequestId, AccountId, Context, GroupId, Read, Rejection, Timestamp, UserId};
 
 /// New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -115,6 +115,28 @@ pub(super) fn list_for_membership(
     group: GroupId,
 ) -> Result<Vec<AccessRequest>, Rejection> {
     scan(rows, account, &membership_prefix(user, group), None, MAX_REQUESTS_A_DAY)
+}
+
+/// The newest of them that was approved until that time.
+pub(super) fn find_latest_until(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    group: GroupId,
+    at: Timestamp,
+) -> Result<Option<AccessRequest>, Rejection> {
+    let prefix = membership_prefix(user, group);
+    let mut after = None;
+    while let Some((key, row)) =
+        tables::ACCESS_REQUEST.scan(rows, account, &prefix, after.as_deref(), 1)?.pop()
+    {
+        let request = resolve(rows, account, row.value)?;
+        if request.grant.is_some() && request.decided_at.unwrap_or(request.created_at) <= at {
+            return Ok(Some(request));
+        }
+        after = Some(key);
+    }
+    Ok(None)
 }
 
 /// 0 if there is no request.

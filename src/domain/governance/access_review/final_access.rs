@@ -82,6 +82,8 @@ struct Findings<'r> {
     access: BTreeMap<Principal, FinalAccess>,
     /// The holders with a deactivation that is on its way.
     queued: BTreeSet<Principal>,
+    /// The kept items that lead to an application which their reviewers were not shown.
+    widened: Vec<ReviewItemId>,
 }
 
 /// With those that are added at the close.
@@ -131,12 +133,20 @@ pub(super) fn plan(
         return Ok(number_steps(done, Vec::new(), CheckOutcome::Skipped));
     }
 
-    let mut findings =
-        Findings { rows, account, review, now, access: BTreeMap::new(), queued: BTreeSet::new() };
+    let mut findings = Findings {
+        rows,
+        account,
+        review,
+        now,
+        access: BTreeMap::new(),
+        queued: BTreeSet::new(),
+        widened: Vec::new(),
+    };
     // A part of the grants must not pass for all.
     let Some(added) = findings.read_grants()? else { return Ok(vec![ReviewStep::Cancel]) };
     findings.read_accounts()?;
-    let Some(moved) = findings.judge_removals()? else { return Ok(Vec::new()) };
+    let Some(mut moved) = findings.judge_removals()? else { return Ok(Vec::new()) };
+    moved.extend(findings.widened.iter().map(|id| (*id, ItemState::NotReviewed)));
     let access = findings.list_unrecorded()?;
 
     let mut changes: Vec<_> = listing::divide(added).into_iter().map(CheckChange::AddItems).collect();
@@ -203,6 +213,8 @@ impl Findings<'_> {
         for ReachingSection { section, held, eligible } in sections {
             let number =
                 store::find_tally(rows, account, review.id, &section.reviewed)?.map(|one| one.section);
+            number.map_or(Ok(()), |number| self.note_new_applications(number, &section))?;
+
             let mut items = Vec::new();
             for holder in section.reviewed.list_holders(rows, account, None, MAX_FINAL_ITEMS + 1)? {
                 self.note_grant(holder, held, eligible);
@@ -218,6 +230,16 @@ impl Findings<'_> {
             added.push(ItemBatch { section, items });
         }
         Ok(Some(added))
+    }
+
+    fn note_new_applications(&mut self, number: u32, current: &ReviewSection) -> Result<(), Rejection> {
+        let (rows, account, review) = (self.rows, self.account, self.review.id);
+        let shown = self.select_applications(&store::read_section(rows, account, review, number)?);
+        if self.select_applications(current).without(shown) != SubjectSet::default() {
+            let kept = (Some(ItemState::Kept), Some(number));
+            self.widened.extend(store::list_items(rows, account, review, kept, None, usize::MAX)?);
+        }
+        Ok(())
     }
 
     fn note_grant(&mut self, holder: Principal, held: SubjectSet, eligible: SubjectSet) {

@@ -32,11 +32,16 @@ impl RejectedGrant {
     }
 }
 
-/// The rejected grants that their holders have in these rows.
-pub fn list_pending_removals(rows: &dyn Read, account: AccountId) -> Result<Vec<RejectedGrant>, Rejection> {
+/// The rejected grants that pass `is_meant`, and that their holders have in these rows.
+pub fn list_pending_removals(
+    rows: &dyn Read,
+    account: AccountId,
+    is_meant: fn(&RejectedGrant) -> bool,
+) -> Result<Vec<RejectedGrant>, Rejection> {
     let mut pending = Vec::new();
     for (_, row) in ACCESS_REVIEW_PART.scan(rows, account, REJECTED, None, usize::MAX)? {
         if let ReviewPart::Rejected(grant) = row.value
+            && is_meant(&grant)
             && grant.reviewed.is_held(rows, account, grant.holder)?
         {
             pending.push(grant);

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use super::command::name_caller;
 use super::store::{self, SectionTally};
-use super::{ItemCounts, ItemState, ReviewId, ReviewItemId, Reviewed, survey};
+use super::{AccessReview, ItemCounts, ItemState, ReviewId, ReviewItemId, Reviewed, survey};
 use crate::authority::{self, Caller, KnownRights, Me, permission};
 use crate::governance::independence::{Decider, Matter};
 use crate::{
@@ -81,12 +81,14 @@ impl<'r> Reviewer<'r> {
     pub(super) fn of_creator(
         rows: &'r dyn Read,
         account: AccountId,
-        principal: Principal,
+        review: &AccessReview,
         now: Timestamp,
     ) -> Result<Self, Rejection> {
+        let AccessReview { created_by: principal, created_at, .. } = *review;
         let known: Rc<KnownRights> = Rc::default();
         let may = move |action: &Action| {
-            Me::of_author(rows, account, &principal).is_ok_and(|me| me.knowing(&known).may(action).is_ok())
+            Me::of_author(rows, account, &principal, created_at)
+                .is_ok_and(|me| me.knowing(&known).may(action).is_ok())
         };
         Ok(Self { may: Box::new(may), ..Self::of_principal(rows, account, principal, now)? })
     }

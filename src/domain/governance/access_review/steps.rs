@@ -204,7 +204,7 @@ fn select_removable(
 
     // The creator's own end date may have passed at the same moment. The leader tries again when that is applied.
     end_date::check(rows, account, &review.created_by, context.at)?;
-    let creator = Reviewer::of_creator(rows, account, review.created_by, context.at)?;
+    let creator = Reviewer::of_creator(rows, account, review, context.at)?;
     for id in ids {
         let reviewed = store::read_section(rows, account, review.id, id.section)?.reviewed;
         if creator.may_remove(&reviewed, Some(id.holder))?

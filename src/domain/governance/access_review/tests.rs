@@ -8,9 +8,11 @@ use uuid::Uuid;
 
 use super::ReviewDecision::{Keep, Remove};
 use super::*;
-use crate::access_request::AccessRequestCommand;
+use crate::AccessRequestId;
 use crate::access_request::settings::{Eligible, RequestSettings};
+use crate::access_request::{AccessRequestCommand, RequestRef};
 use crate::account::DefaultAccount;
+use crate::binding::{BindingKey, Grantee, Target};
 use crate::delegation::{DelegationCommand, Manages};
 use crate::effective::grantor::Edge;
 use crate::group::{self, GroupCommand, NewGroup};
@@ -21,9 +23,11 @@ use crate::openid::OpenIdCommand;
 use crate::openid::access::{self, AccessChanges};
 use crate::openid::client::{ClientSetting, ClientType, NewClient};
 use crate::openid::options::ClientOption;
+use crate::openid::session::{Factor, SessionProof};
 use crate::restore::{NewPart, RestoreCommand, RestoredRow, WholeRestore};
 use crate::role::NewRole;
 use crate::rows::prefix_of;
+use crate::rows::tables;
 use crate::service::{NewApiKey, NewServiceAccount};
 use crate::session::{Grant, NewRefresh, NewSession, Proof};
 use crate::testing::MemoryRows;
@@ -40,6 +44,7 @@ const ADMIN: u8 = 1;
 const LEAD: u8 = 2;
 const ANN: u8 = 3;
 const BEN: u8 = 4;
+const RESPONDER: u8 = 7;
 const ROBOT: ServiceId = ServiceId::new(Uuid::from_u128(900));
 
 struct World {
@@ -420,6 +425,33 @@ fn undecided_members_go_only_if_the_creator_may_still_remove_them() {
         world.wait(10);
         assert_eq!((world.members().len(), world.review().state_name()), (members, "closed"));
     }
+}
+
+#[test]
+fn undecided_members_go_after_the_activation_of_the_creator_has_ended() {
+    let mut world = World::new();
+    let admins = BindingKey { grantee: Grantee::Group(team(3)), on: Target::all(), role: role("admin") };
+    let eligible = Eligible::Groups([team(2)].into());
+    let settings = Some(RequestSettings { eligible, needs_approval: false, max_duration: Lifetime(DAY) });
+    world.run(admins.create(None).unwrap());
+    world.run(Action::AccessRequest(AccessRequestCommand::Configure { group: team(3), settings }));
+    world.add_user(RESPONDER, &[]);
+    world.join(RESPONDER, 2);
+
+    let proof = SessionProof { at: world.now, factors: vec![Factor::Password, Factor::Totp] };
+    tables::SESSION_PROOF.put(&mut world.rows, ACCOUNT, user(RESPONDER).uuid().as_bytes(), &proof).unwrap();
+    let request = RequestRef { id: AccessRequestId::new(Uuid::nil()), user: user(RESPONDER), group: team(3) };
+    let activation =
+        AccessRequestCommand::Create { request, reason: "Review".to_owned(), duration: Lifetime(DAY) };
+    world.execute(signed_in(RESPONDER), Action::AccessRequest(activation)).unwrap();
+    world.send(RESPONDER, AccessReviewCommand::Start(of_teams(&[1]))).unwrap();
+    world.lead_cluster();
+    world
+        .execute(signed_in(RESPONDER), Action::AccessRequest(AccessRequestCommand::Cancel { request }))
+        .unwrap();
+
+    world.wait(10);
+    assert_eq!((world.members().len(), world.review().state_name()), (0, "closed"));
 }
 
 #[test]

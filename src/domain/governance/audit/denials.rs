@@ -67,7 +67,7 @@ pub(super) fn note(context: &mut Context<'_>, record: &AuditRecord) -> Result<()
 }
 
 fn forget_oldest(context: &mut Context<'_>, head: &mut AuditHead) -> Result<(), Rejection> {
-    let kept_for = failures::kept_for(context.rows, context.account)?;
+    let kept_for = failures::kept_for(context.rows, context.account, context.at)?;
 
     for _ in 0..super::FORGOTTEN_PER_RECORD {
         let key = head.first.to_be_bytes();

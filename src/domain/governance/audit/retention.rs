@@ -95,10 +95,20 @@ pub(crate) fn review(context: &mut Context<'_>) -> Result<(), Rejection> {
     // Forms and programs send both values. One of them must not confirm what somebody else has requested for the other.
     let awaits_confirmation = before.is_pending(context.at) && !before.is_confirmed;
     let is_confirmed = !awaits_confirmation && holds_everything(context)?;
-    let change = RetentionChange { in_force, requested, announced_at: context.at, is_confirmed };
-    tables::RETENTION_CHANGE.put(context.rows, account, &[], &change)?;
+    announce(context, RetentionChange { in_force, requested, announced_at: context.at, is_confirmed })
+}
 
-    let detail = describe(requested);
+/// Call this after the restore of a whole cluster. The administrators may have canceled the change after the backup.
+pub(crate) fn announce_again(context: &mut Context<'_>) -> Result<(), Rejection> {
+    let found = find(context.rows, context.account)?.filter(|change| change.requested != change.in_force);
+    let Some(change) = found else { return Ok(()) };
+    announce(context, RetentionChange { announced_at: context.at, is_confirmed: false, ..change })
+}
+
+fn announce(context: &mut Context<'_>, change: RetentionChange) -> Result<(), Rejection> {
+    tables::RETENTION_CHANGE.put(context.rows, context.account, &[], &change)?;
+
+    let detail = describe(change.requested);
     super::append_beside(context, "retention.announce", "settings".to_owned(), &detail)?;
     administrators::notify_all(context, &Notice::RetentionShortened { due_at: change.due_at() })
 }

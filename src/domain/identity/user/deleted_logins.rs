@@ -14,8 +14,9 @@ use serde::{Deserialize, Serialize};
 
 use super::User;
 use crate::address::keys_of;
+use crate::audit::retention;
 use crate::rows::tables;
-use crate::{AccountId, Context, Email, Read, Rejection, Reply, Timestamp, UserId, UserName, settings};
+use crate::{AccountId, Context, Email, Read, Rejection, Reply, Timestamp, UserId, UserName};
 
 /// The username and the email address that a user had last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -125,7 +126,7 @@ fn kept_since(rows: &dyn Read, account: AccountId) -> Result<Option<Timestamp>, 
 /// The logins of users who were deleted before this time have expired.
 fn oldest_kept(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Timestamp, Rejection> {
     let Some(since) = kept_since(rows, account)? else { return Ok(Timestamp(u64::MAX)) };
-    let retention = settings::of(rows, account)?.retention.acts;
+    let retention = retention::in_force(rows, account, now)?.acts;
     Ok(since.max(Timestamp(now.0.saturating_sub(retention.0))))
 }
 

@@ -12,6 +12,7 @@ use super::{ItemId, address_change, author, must_be_configured};
 use crate::address::is_same;
 use crate::authority::Caller;
 use crate::credential::{self, Bounds, Cause};
+use crate::federation::exclusive;
 use crate::rows::tables;
 use crate::user::{self, User, UserChanges};
 use crate::{
@@ -158,6 +159,7 @@ pub(super) fn undo(context: &mut Context<'_>, id: UserId, link: ItemId) -> Resul
     let issued = link::get_valid(context, id, Purpose::Undo, link)?;
     must_be_configured(context.rows)?;
     let before = user::existing(context.rows, context.account, id)?;
+    exclusive::check_own_address(context.rows, context.account, id, Some(&issued.email))?;
     address_change::take_back(context, id, &issued.email)?;
     let changes = UserChanges { email: Some(issued.email.clone()), ..UserChanges::default() };
     if user::change(context, &before, &changes)? {

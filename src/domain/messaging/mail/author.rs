@@ -9,8 +9,8 @@
 
 use std::collections::BTreeSet;
 
-use super::ItemId;
 use super::link::{LinkCommand, Purpose};
+use super::{ItemId, outbox};
 use crate::authority::{Caller, Me, is_allowed};
 use crate::credential::origin::{AuthorSet, non_operators};
 use crate::credential::{self, origin};
@@ -144,9 +144,10 @@ pub(super) fn may_repeat(
         return Ok(false);
     }
 
+    let created_at = outbox::find(rows, account, link)?.map_or(now, |mail| mail.created_at);
     let limit = limit_of(rows, account, link)?;
-    if !is_allowed(Me::of_author(rows, account, author).and_then(|me| command.authorize(&me.limited(limit))))?
-    {
+    let me = Me::of_author(rows, account, author, created_at);
+    if !is_allowed(me.and_then(|me| command.authorize(&me.limited(limit))))? {
         return Ok(false);
     }
 
@@ -155,7 +156,9 @@ pub(super) fn may_repeat(
         return Ok(!is_administrative()?);
     }
     for former in co_authors {
-        if !is_allowed(Me::of_author(rows, account, &former).and_then(|me| command.authorize(&me)))? {
+        if !is_allowed(
+            Me::of_author(rows, account, &former, created_at).and_then(|me| command.authorize(&me)),
+        )? {
             return Ok(!is_administrative()?);
         }
     }

@@ -22,6 +22,7 @@ use crate::audit::changes::BY_INVITATION;
 use crate::authority::{self, Caller};
 use crate::credential::origin::{self, Chosen};
 use crate::effective::{Grantor, Source};
+use crate::federation::exclusive;
 use crate::rows::tables;
 use crate::user::{self, NewUser, User};
 use crate::{
@@ -223,14 +224,37 @@ fn gives_administration(
     account: AccountId,
     invitation: &Invitation,
 ) -> Result<bool, Rejection> {
-    for name in &invitation.roles {
+    are_administrative(rows, account, &invitation.roles, &groups_of(rows, account, invitation.id)?)
+}
+
+fn are_administrative(
+    rows: &dyn Read,
+    account: AccountId,
+    roles: &[RoleName],
+    groups: &[GroupId],
+) -> Result<bool, Rejection> {
+    for name in roles {
         if role::is_administrative(rows, account, name)? {
             return Ok(true);
         }
     }
+    Ok(!group::select_administrative(rows, account, groups.iter().copied())?.is_empty())
+}
 
-    let groups = groups_of(rows, account, invitation.id)?;
-    Ok(!group::select_administrative(rows, account, groups)?.is_empty())
+/// No provider links an administrator by address, so one whom the address binds could never sign in.
+fn check_way_in(
+    context: &Context<'_>,
+    email: &Email,
+    roles: &[RoleName],
+    groups: &[GroupId],
+) -> Result<(), Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    if exclusive::binds_address(rows, account, email)? && are_administrative(rows, account, roles, groups)? {
+        let rule = "SSO is enforced for this address, so its user can get administrative rights only after the first sign-in: \
+                    send an invitation without them, or exempt the address";
+        return Err(Rejection::invalid("email", rule));
+    }
+    Ok(())
 }
 
 fn may_give(
@@ -304,6 +328,8 @@ pub(super) fn invite(
         if user::find_as_written(context.rows, context.account, email.as_str())?.is_some() {
             return Err(Rejection::EmailTaken);
         }
+        check_way_in(context, email, roles, groups)?;
+
         // Sending it again must not make a contractor permanent.
         let end_date = end_date.or(find_pending_date(context, email)?.filter(|date| context.at < *date));
         // The new invitation replaces earlier ones, which may have other roles.
@@ -464,6 +490,8 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
         Some(_) => roles,
         None => account::roles_of_registered(context, Some(&email))?,
     };
+    check_way_in(context, &email, &roles, &groups_of(context.rows, context.account, accepted)?)?;
+
     let profile = profile::of(context.rows, context.account, accepted)?;
     let grantor = match &by {
         Some(inviter) => Grantor::by(*inviter, Source::Invitation),

@@ -308,34 +308,33 @@ impl Content {
 
     /// The kind by which the mail is counted.
     pub(super) fn kind(&self) -> Kind {
-        // Strangers can cause all three, so they must not use up the limit for notices.
-        if matches!(
-            self,
-            Self::Registration | Self::Notice(Notice::ApprovalRequested | Notice::ApprovalPending)
-        ) {
-            Kind::Registration
-        } else if matches!(self, Self::Notice(Notice::NewSignIn { .. })) {
-            Kind::NewSignIn
-        } else if matches!(self, Self::Notice(Notice::SignInAlert(_))) {
-            Kind::Alert
-        } else if matches!(self, Self::Notice(Notice::AccessReview { .. })) {
-            Kind::AccessReview
-        } else if matches!(
-            self,
+        match self {
+            // Strangers can cause all three, so they must not use up the limit for notices.
+            Self::Registration | Self::Notice(Notice::ApprovalRequested | Notice::ApprovalPending) => {
+                Kind::Registration
+            }
+            Self::Notice(Notice::NewSignIn { .. }) => Kind::NewSignIn,
+            Self::Notice(Notice::SignInAlert(_)) => Kind::Alert,
+            Self::Notice(Notice::AccessReview { .. }) => Kind::AccessReview,
             Self::Notice(
-                Notice::AccessRequested(..)
-                    | Notice::AccessApproved(_)
-                    | Notice::AccessNotApproved(_)
-                    | Notice::AccessActivated(..)
-            )
-        ) {
-            Kind::AccessRequest
-        } else if matches!(self, Self::Notice(Notice::UnconfirmedAddressChanged)) {
-            Kind::UnconfirmedAddress
-        } else if matches!(self, Self::Test | Self::Sample { .. }) {
-            Kind::Test
-        } else {
-            self.purpose().map_or(Kind::Notice, Kind::Link)
+                Notice::AccessRequested(..) | Notice::AccessApproved(_) | Notice::AccessNotApproved(_),
+            ) => Kind::AccessRequest,
+            Self::Notice(Notice::AccessActivated(..)) => Kind::Activation,
+            Self::Notice(Notice::RetentionShortened { .. }) => Kind::Retention,
+            Self::Notice(Notice::UnconfirmedAddressChanged) => Kind::UnconfirmedAddress,
+            Self::Test | Self::Sample { .. } => Kind::Test,
+            Self::NewPassword
+            | Self::AddressRestored
+            | Self::ConfirmAddress
+            | Self::Invitation
+            | Self::SignIn
+            | Self::AddressChanged { .. }
+            | Self::AddressReplaced
+            | Self::Notice(_)
+            | Self::StepUpCode
+            | Self::PasswordDemanded
+            | Self::ConfirmSupport
+            | Self::FirstPassword => self.purpose().map_or(Kind::Notice, Kind::Link),
         }
     }
 

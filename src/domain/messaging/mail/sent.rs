@@ -38,6 +38,10 @@ pub(super) enum Kind {
     AccessRequest,
     /// Notices to reviewers. Whoever starts reviews must not use up the other notices.
     AccessReview,
+    /// Notices that somebody has activated administrative rights. An intruder must not silence them with other mails first.
+    Activation,
+    /// Notices of a shorter retention. Likewise.
+    Retention,
     /// Test mails. An attacker could otherwise use them to block the notices.
     Test,
     /// Notices to an address that the user left without confirming it. They must not use up the other notices either.
@@ -66,6 +70,8 @@ impl Kind {
             Self::Alert => 0xf1,
             Self::AccessRequest => 0xf7,
             Self::AccessReview => 0xf8,
+            Self::Activation => 0xf9,
+            Self::Retention => 0xfa,
             Self::Test => 0xfc,
             Self::Registration => 0xfd,
             Self::NewSignIn => 0xfe,
@@ -113,8 +119,8 @@ pub(super) fn is_too_much(context: &Context<'_>, recipient: UserId, kind: Kind) 
         }
         Kind::NewSignIn => within(DAY) >= NEW_SIGN_INS_A_DAY,
         Kind::Alert => within(QUARTER) > 0 || within(DAY) >= ALERTS_A_DAY,
-        Kind::AccessRequest => within(DAY) >= ACCESS_REQUESTS_A_DAY,
-        Kind::Notice | Kind::Test | Kind::AccessReview => within(DAY) >= NOTICES_A_DAY,
+        Kind::AccessRequest | Kind::Activation => within(DAY) >= ACCESS_REQUESTS_A_DAY,
+        Kind::Notice | Kind::Test | Kind::AccessReview | Kind::Retention => within(DAY) >= NOTICES_A_DAY,
     })
 }
 

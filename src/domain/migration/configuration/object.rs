@@ -47,12 +47,17 @@ pub struct Ownership {
     /// Anybody can use the name of a configuration. So a caller that does not manage all roles and groups adopts the object only
     /// for itself.
     pub only_for: Option<Principal>,
+    /// A caller without `*` may have adopted an object of its own, and wait for a caller who gives that more than it could.
+    #[serde(deserialize_with = "crate::rows::added", skip_serializing_if = "std::ops::Not::not")]
+    pub is_below_everything: bool,
 }
 
 impl Ownership {
     /// Whether this configuration may give the object rights, without a new look at who holds it.
-    pub fn is_adopted_by(&self, configuration: &Label, caller: Principal) -> bool {
-        self.owner == *configuration && self.only_for.is_none_or(|principal| principal == caller)
+    pub fn is_adopted_by(&self, configuration: &Label, caller: Principal, holds_everything: bool) -> bool {
+        self.owner == *configuration
+            && self.only_for.is_none_or(|principal| principal == caller)
+            && !(self.is_below_everything && holds_everything)
     }
 }
 
@@ -141,11 +146,19 @@ pub(super) fn record_owners(context: &mut Context<'_>, plan: &Plan) -> Result<bo
     let Some(me) = Me::of_caller(context)? else { return Ok(false) };
     let caller = *me.principal();
     let only_for = if is_allowed(me.manage_all())? { None } else { Some(caller) };
+    let holds_everything = is_allowed(me.need(permission::EVERYTHING))?;
+    let is_below_everything =
+        context.level >= level::RENAMED_ADOPTIONS && only_for.is_none() && !holds_everything;
+
     let mut is_changed = false;
     for object in &plan.listed {
-        let new = Ownership { object: object.clone(), owner: plan.name.clone(), only_for };
+        let new =
+            Ownership { object: object.clone(), owner: plan.name.clone(), only_for, is_below_everything };
+        let counts_for_more = |old: &Ownership| {
+            old.owner == new.owner && old.only_for.is_none() && !(old.is_below_everything && holds_everything)
+        };
         let old = ownership_of(context.rows, context.account, object)?;
-        if !old.is_some_and(|old| old == new || (old.owner == new.owner && old.only_for.is_none())) {
+        if !old.is_some_and(|old| old == new || counts_for_more(&old)) {
             is_changed |= set(context, object, Some(&new))?;
         }
     }

@@ -68,6 +68,11 @@ pub(super) fn binds_by_address(
         && providers_of(rows, account, user.id)?.contains(provider))
 }
 
+/// Whether a new user with this address could sign in only at a provider.
+pub(crate) fn binds_address(rows: &dyn Read, account: AccountId, email: &Email) -> Result<bool, Rejection> {
+    Ok(!providers_of_address(rows, account, email)?.is_empty())
+}
+
 /// Whether people may register this address themselves. An exemption does not count, or a stranger could take it.
 pub fn allows_registration(rows: &dyn Read, account: AccountId, email: &Email) -> Result<bool, Rejection> {
     if level::of(rows)? < level::ADDRESS_RULES {
@@ -92,11 +97,22 @@ pub(crate) fn check_own_address(
     id: UserId,
     email: Option<&Email>,
 ) -> Result<(), Rejection> {
-    if !enforcement::is_used(rows, account) || user::existing(rows, account, id)?.is_root {
+    if !enforcement::is_used(rows, account) {
+        return Ok(());
+    }
+    let user = user::existing(rows, account, id)?;
+    if user.is_root || is_operator(rows, account, id)? {
         return Ok(());
     }
 
-    if providers_with_address(rows, account, id, email)? == providers_of(rows, account, id)? {
+    // An exemption can end, and must not be the time to leave the domain. Linked users stay bound without it.
+    let list_covering = |email: Option<&Email>| {
+        email.map_or(Ok(Vec::new()), |email| enforcement::list_covering(rows, account, email))
+    };
+    let is_linked = identity::all_providers_for(rows, account, id)?.iter().any(|at| at.is_exclusive);
+    let keeps_domain = is_linked || list_covering(email)? == list_covering(user.email.as_ref())?;
+
+    if keeps_domain && providers_with_address(rows, account, id, email)? == providers_of(rows, account, id)? {
         Ok(())
     } else {
         Err(Rejection::Forbidden("an administrator: this address decides whether SSO is enforced".to_owned()))

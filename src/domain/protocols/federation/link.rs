@@ -170,22 +170,28 @@ fn by_email(
     };
     let denial = if is_bound { Denial::NotLinked.into() } else { not_linked(provider) };
     if !links_by_address
-        || user.is_root
-        || effective::is_privileged(rows, account, user.id)?
+        || resists_link(rows, account, &user)?
         || has_identity_at(rows, account, user.id, provider)?
-        || may_be_intruders_address(rows, account, &user)?
     {
         return Err(denial);
     }
-    if !openid::email::is_claimed(rows, account, &user)? {
-        return Ok(Decision::Link(user.id));
+
+    let is_claimed = openid::email::is_claimed(rows, account, &user)?;
+    Ok(if is_claimed { Decision::LinkAndClear(user.id) } else { Decision::Link(user.id) })
+}
+
+/// Whether no provider can link the user by address.
+pub fn resists_link(rows: &dyn Read, account: AccountId, user: &User) -> Result<bool, Rejection> {
+    if user.is_root
+        || effective::is_privileged(rows, account, user.id)?
+        || may_be_intruders_address(rows, account, user)?
+    {
+        return Ok(true);
     }
+
     // A passkey for another host counts too: it would sign the stranger in if the cluster moved back there.
-    if factor::list(rows, account, user.id)?.iter().any(|factor| !factor.is_waiting()) {
-        Err(denial)
-    } else {
-        Ok(Decision::LinkAndClear(user.id))
-    }
+    Ok(openid::email::is_claimed(rows, account, user)?
+        && factor::list(rows, account, user.id)?.iter().any(|factor| !factor.is_waiting()))
 }
 
 /// Whether the password alone has chosen the address of a user who has more. A link by it would get past the user's factors.

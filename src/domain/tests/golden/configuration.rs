@@ -30,7 +30,12 @@ pub(super) fn command() -> ConfigurationCommand {
 }
 
 pub(super) fn ownership() -> Ownership {
-    Ownership { object: Object::Role(role()), owner: label(), only_for: Some(Principal::Service(service())) }
+    Ownership {
+        object: Object::Role(role()),
+        owner: label(),
+        only_for: Some(Principal::Service(service())),
+        is_below_everything: false,
+    }
 }
 
 pub(super) fn count_guesses() -> ConfigurationCommand {

@@ -189,6 +189,18 @@ fn without_patch_members_are_merged_unless_they_are_hidden() {
 }
 
 #[test]
+fn a_group_that_only_seemed_empty_fails_after_the_put() {
+    let (application, mut client) = connect(Dialect::Generic, &[Quirk::PatchNotAllowed]);
+    let (group, users) = insert_ops(&application);
+    let hidden = || Some(respond(200, &json!({"id": group, "displayName": "Ops"})));
+    let nobody = Some(respond(200, &json!({"totalResults": 0, "Resources": []})));
+    application.queue_faults([None, hidden(), hidden(), nobody, None, hidden()]);
+
+    assert!(is_rejected(&run(client.add_members(&group, &users))));
+    assert_eq!(methods(&application), "PATCH GET GET GET PUT GET");
+}
+
+#[test]
 fn hidden_members_do_not_hide_a_failed_removal() {
     let (application, mut client) = connect(Dialect::Generic, &[]);
     let (group, users) = insert_ops(&application);

@@ -286,6 +286,8 @@ class AsyncClient(AsyncBaseClient):
         state: str | None = None,
         group: str | None = None,
         user: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         decidable: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -299,6 +301,10 @@ class AsyncClient(AsyncBaseClient):
 
         `user`: Only requests of this user: an ID, a username, an email address, or `me`.
 
+        `since`: Only requests that were sent from this time on (RFC 3339).
+
+        `until`: Only requests that were sent before this time (RFC 3339).
+
         `decidable`: `true`: only requests that you may decide now.
         """
         call = Call(
@@ -306,7 +312,15 @@ class AsyncClient(AsyncBaseClient):
             "/v1/accounts/{account}/access-requests",
             ReadOptions,
             options,
-            query={"format": format, "state": state, "group": group, "user": user, "decidable": decidable},
+            query={
+                "format": format,
+                "state": state,
+                "group": group,
+                "user": user,
+                "since": since,
+                "until": until,
+                "decidable": decidable,
+            },
             is_transfer=True,
         )
         return (await self._send(call)).content
@@ -333,6 +347,8 @@ class AsyncClient(AsyncBaseClient):
         state: str | None = None,
         group: str | None = None,
         user: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         decidable: bool | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -347,6 +363,10 @@ class AsyncClient(AsyncBaseClient):
         `group`: Only requests for the group with this ID or name.
 
         `user`: Only requests of this user: an ID, a username, an email address, or `me`.
+
+        `since`: Only requests that were sent from this time on (RFC 3339).
+
+        `until`: Only requests that were sent before this time (RFC 3339).
 
         `decidable`: `true`: only requests that you may decide now.
 
@@ -364,6 +384,8 @@ class AsyncClient(AsyncBaseClient):
                 "state": state,
                 "group": group,
                 "user": user,
+                "since": since,
+                "until": until,
                 "decidable": decidable,
                 "limit": limit,
                 "cursor": cursor,
@@ -377,6 +399,8 @@ class AsyncClient(AsyncBaseClient):
         state: str | None = None,
         group: str | None = None,
         user: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         decidable: bool | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -392,6 +416,8 @@ class AsyncClient(AsyncBaseClient):
                 "state": state,
                 "group": group,
                 "user": user,
+                "since": since,
+                "until": until,
                 "decidable": decidable,
                 "limit": limit,
                 "cursor": cursor,
@@ -423,8 +449,9 @@ class AsyncClient(AsyncBaseClient):
     async def close_access_review(self, review: str, **options: Unpack[WriteOptions]) -> types.AccessReview:
         """Ends an access review early.
 
-        It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`. A
-        large review is still `closing` in the response. Permission: `iam:groups:write`.
+        It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`, and so
+        do grants that are newer than the review. A large review, or one that waits for a provisioned application,
+        is still `closing` in the response. Permission: `iam:groups:write`.
 
         `review`: The access review's ID.
         """
@@ -461,9 +488,9 @@ class AsyncClient(AsyncBaseClient):
         """Keeps or removes the grants of some items.
 
         Whoever may remove a grant decides about it, except its holder. All decisions apply together or not at
-        all. A second decision, or one after the review has ended, is `already_decided`. A member of a group that
-        a directory manages or an identity provider maps is `removal_pending` until that source removes the
-        member.
+        all. A second decision, or one after the review has ended, is `already_decided`. A grant that a directory,
+        an identity provider or a configuration would bring back is `removal_pending` until that source removes
+        it.
 
         `review`: The access review's ID.
         """
@@ -2212,6 +2239,38 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.Changed", await self._json(call))
 
+    async def close_account(self, account: str, **options: Unpack[WriteOptions]) -> types.ListedAccount:
+        """Closes an account.
+
+        As if its root user had closed it, but also while it provisions users. It can be reopened for 30 days.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/accounts/{account}/close",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.ListedAccount", await self._json(call))
+
+    async def close_token_accounts(self, token: str, **options: Unpack[WriteOptions]) -> types.ChangedAccounts:
+        """Closes the accounts that a tenant creation token has created.
+
+        Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/tenant-tokens/{token}/accounts/close",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+        )
+        return cast("types.ChangedAccounts", await self._json(call))
+
     async def create_account_as_operator(
         self,
         body: types.OperatorNewAccount,
@@ -2219,7 +2278,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.OpenedAccount:
         """Creates an account with its root user.
 
-        Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.
+        Also accepts a tenant creation token, up to its quota. Works while tenant creation is closed, and has no
+        rate limit.
         """
         call = Call("POST", "/v1/cluster/accounts", WriteOptions, options, json=body)
         return cast("types.OpenedAccount", await self._json(call))
@@ -2606,6 +2666,38 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.RestoredAccount", await self._json(call))
 
+    async def resume_account(self, account: str, **options: Unpack[WriteOptions]) -> types.ListedAccount:
+        """Resumes a suspended account.
+
+        API keys work again. Users must sign in again.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/accounts/{account}/resume",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.ListedAccount", await self._json(call))
+
+    async def resume_token_accounts(self, token: str, **options: Unpack[WriteOptions]) -> types.ChangedAccounts:
+        """Resumes the accounts that a tenant creation token has created.
+
+        Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/tenant-tokens/{token}/accounts/resume",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+        )
+        return cast("types.ChangedAccounts", await self._json(call))
+
     async def revoke_certificates(self, node: str, **options: Unpack[CallOptions]) -> types.RevokedCertificates:
         """Revokes all certificates of a node.
 
@@ -2769,6 +2861,39 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.Changed", await self._json(call))
 
+    async def suspend_account(self, account: str, **options: Unpack[WriteOptions]) -> types.ListedAccount:
+        """Suspends an account.
+
+        Nobody can sign in, no token or key is valid, and no email is sent. It keeps its data until you resume or
+        close it. Only for accounts with a root user.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/accounts/{account}/suspend",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.ListedAccount", await self._json(call))
+
+    async def suspend_token_accounts(self, token: str, **options: Unpack[WriteOptions]) -> types.ChangedAccounts:
+        """Suspends the accounts that a tenant creation token has created.
+
+        Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/tenant-tokens/{token}/accounts/suspend",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+        )
+        return cast("types.ChangedAccounts", await self._json(call))
+
     async def update_account(
         self,
         account: str,
@@ -2790,6 +2915,28 @@ class AsyncClient(AsyncBaseClient):
             json=body,
         )
         return cast("types.ListedAccount", await self._json(call))
+
+    async def update_tenant_token(
+        self,
+        token: str,
+        body: types.TenantTokenPatch,
+        **options: Unpack[WriteOptions],
+    ) -> types.TenantToken:
+        """Changes the quota of a tenant creation token.
+
+        The accounts that it has created stay, even if they are more.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "PATCH",
+            "/v1/cluster/tenant-tokens/{token}",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+            json=body,
+        )
+        return cast("types.TenantToken", await self._json(call))
 
     async def apply_config(self, body: types.ConfigRequest, **options: Unpack[WriteOptions]) -> types.AppliedConfig:
         """Applies a configuration atomically.
@@ -3033,12 +3180,14 @@ class AsyncClient(AsyncBaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users with administrative rights, as CSV.
 
         These are the root user, the cluster's operators, and all users with a role that has an administrative
-        permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+        permission or manages roles or groups. It also requires `iam:users:read`. `machines=true` adds the service
+        accounts with such a role, and the SCIM clients. Permission: `iam:roles:read`.
 
         `search`: Only users who have all these words in their username, email address, first or last name,
         ignoring case and accents. At most 200 characters.
@@ -3057,6 +3206,10 @@ class AsyncClient(AsyncBaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3072,6 +3225,7 @@ class AsyncClient(AsyncBaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3089,6 +3243,7 @@ class AsyncClient(AsyncBaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who may use an application, and why, as CSV.
@@ -3115,6 +3270,10 @@ class AsyncClient(AsyncBaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3131,6 +3290,7 @@ class AsyncClient(AsyncBaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3148,6 +3308,7 @@ class AsyncClient(AsyncBaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users of a group and of the groups in it, as CSV.
@@ -3173,6 +3334,10 @@ class AsyncClient(AsyncBaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3189,6 +3354,7 @@ class AsyncClient(AsyncBaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3205,6 +3371,7 @@ class AsyncClient(AsyncBaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who have a role, directly or through a group, as CSV.
@@ -3229,6 +3396,10 @@ class AsyncClient(AsyncBaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3244,6 +3415,7 @@ class AsyncClient(AsyncBaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3299,12 +3471,14 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users with administrative rights.
 
         These are the root user, the cluster's operators, and all users with a role that has an administrative
-        permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+        permission or manages roles or groups. It also requires `iam:users:read`. `machines=true` adds the service
+        accounts with such a role, and the SCIM clients. Permission: `iam:roles:read`.
 
         `search`: Only users who have all these words in their username, email address, first or last name,
         ignoring case and accents. At most 200 characters.
@@ -3328,6 +3502,10 @@ class AsyncClient(AsyncBaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3344,6 +3522,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
@@ -3360,6 +3539,7 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> AsyncIterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_administrators`. `limit` is the page size."""
@@ -3378,6 +3558,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -3395,6 +3576,7 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users who may use an application, and why.
@@ -3426,6 +3608,10 @@ class AsyncClient(AsyncBaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3443,6 +3629,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
@@ -3460,6 +3647,7 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> AsyncIterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_client_users`. `limit` is the page size."""
@@ -3479,6 +3667,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -3496,6 +3685,7 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users of a group and of the groups in it.
@@ -3526,6 +3716,10 @@ class AsyncClient(AsyncBaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3543,6 +3737,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
@@ -3560,6 +3755,7 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> AsyncIterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_group_users`. `limit` is the page size."""
@@ -3579,6 +3775,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -3595,6 +3792,7 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users who have a role, directly or through a group.
@@ -3624,6 +3822,10 @@ class AsyncClient(AsyncBaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3640,6 +3842,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", await self._json(call))
@@ -3656,6 +3859,7 @@ class AsyncClient(AsyncBaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> AsyncIterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_role_users`. `limit` is the page size."""
@@ -3674,6 +3878,7 @@ class AsyncClient(AsyncBaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -5374,17 +5579,28 @@ class AsyncClient(AsyncBaseClient):
         )
         await self._send(call)
 
-    async def remove_factor(self, user: str, factor: str, **options: Unpack[WriteOptions]) -> None:
+    async def remove_factor(
+        self,
+        user: str,
+        factor: str,
+        *,
+        sign_out: bool | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> None:
         """Removes an MFA factor.
 
         Without an authenticator app, phone or security key, the password is enough to sign in, even if there is a
-        passkey, unless the account requires MFA. Removing the last factor also deletes the recovery codes.
-        Permission: `iam:users:write`, except for requests about yourself.
+        passkey, unless the account requires MFA. Removing the last factor also deletes the recovery codes. A lost
+        device stays signed in, unless you send `sign_out=true`. Permission: `iam:users:write`, except for
+        requests about yourself.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
 
         `factor`: The factor's ID.
+
+        `sign_out`: Also signs the user out everywhere but in the caller's own session. That includes applications
+        and their offline refresh tokens. For another user, it requires `iam:sessions:end`. Default: `false`.
         """
         call = Call(
             "DELETE",
@@ -5392,6 +5608,7 @@ class AsyncClient(AsyncBaseClient):
             WriteOptions,
             options,
             path_values={"user": user, "factor": factor},
+            query={"sign_out": sign_out},
         )
         await self._send(call)
 
@@ -5738,6 +5955,34 @@ class AsyncClient(AsyncBaseClient):
         )
         return (await self._send(call)).content
 
+    async def export_offboardings(
+        self,
+        *,
+        format: Literal["csv"],
+        since: str | None = None,
+        until: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the incomplete offboardings, or all of a period, as CSV.
+
+        They are ordered by user ID. A user who is active again is not listed, nor one who was deleted more than
+        90 days ago. Permission: `iam:users:read`.
+
+        `since`: Lists all users who were disabled or deleted from this time on (RFC 3339), also if their
+        offboarding is complete.
+
+        `until`: The same for those before this time (RFC 3339).
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/offboardings",
+            ReadOptions,
+            options,
+            query={"format": format, "since": since, "until": until},
+            is_transfer=True,
+        )
+        return (await self._send(call)).content
+
     async def get_offboarding(
         self,
         user: str,
@@ -5772,22 +6017,31 @@ class AsyncClient(AsyncBaseClient):
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.OffboardingPage:
-        """Lists the incomplete offboardings.
+        """Lists the incomplete offboardings, or all of a period.
 
-        They are ordered by user ID. Permission: `iam:users:read`.
+        They are ordered by user ID. A user who is active again is not listed, nor one who was deleted more than
+        90 days ago. Permission: `iam:users:read`.
 
-        `limit`: The page size: 1 to 200, by default 50.
+        `limit`: The page size: 1 to 200, by default 50. With a period, a page can be short or empty and still
+        have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `since`: Lists all users who were disabled or deleted from this time on (RFC 3339), also if their
+        offboarding is complete.
+
+        `until`: The same for those before this time (RFC 3339).
         """
         call = Call(
             "GET",
             "/v1/accounts/{account}/offboardings",
             ReadOptions,
             options,
-            query={"limit": limit, "cursor": cursor},
+            query={"limit": limit, "cursor": cursor, "since": since, "until": until},
         )
         return cast("types.OffboardingPage", await self._json(call))
 
@@ -5796,6 +6050,8 @@ class AsyncClient(AsyncBaseClient):
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         **options: Unpack[ReadOptions],
     ) -> AsyncIterator[types.Offboarding]:
         """Yields the items of all pages of `list_offboardings`. `limit` is the page size."""
@@ -5804,7 +6060,7 @@ class AsyncClient(AsyncBaseClient):
             "/v1/accounts/{account}/offboardings",
             ReadOptions,
             options,
-            query={"limit": limit, "cursor": cursor},
+            query={"limit": limit, "cursor": cursor, "since": since, "until": until},
         )
         return self._items(call)
 

@@ -286,6 +286,8 @@ class Client(BaseClient):
         state: str | None = None,
         group: str | None = None,
         user: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         decidable: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
@@ -299,6 +301,10 @@ class Client(BaseClient):
 
         `user`: Only requests of this user: an ID, a username, an email address, or `me`.
 
+        `since`: Only requests that were sent from this time on (RFC 3339).
+
+        `until`: Only requests that were sent before this time (RFC 3339).
+
         `decidable`: `true`: only requests that you may decide now.
         """
         call = Call(
@@ -306,7 +312,15 @@ class Client(BaseClient):
             "/v1/accounts/{account}/access-requests",
             ReadOptions,
             options,
-            query={"format": format, "state": state, "group": group, "user": user, "decidable": decidable},
+            query={
+                "format": format,
+                "state": state,
+                "group": group,
+                "user": user,
+                "since": since,
+                "until": until,
+                "decidable": decidable,
+            },
             is_transfer=True,
         )
         return self._send(call).content
@@ -333,6 +347,8 @@ class Client(BaseClient):
         state: str | None = None,
         group: str | None = None,
         user: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         decidable: bool | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -347,6 +363,10 @@ class Client(BaseClient):
         `group`: Only requests for the group with this ID or name.
 
         `user`: Only requests of this user: an ID, a username, an email address, or `me`.
+
+        `since`: Only requests that were sent from this time on (RFC 3339).
+
+        `until`: Only requests that were sent before this time (RFC 3339).
 
         `decidable`: `true`: only requests that you may decide now.
 
@@ -364,6 +384,8 @@ class Client(BaseClient):
                 "state": state,
                 "group": group,
                 "user": user,
+                "since": since,
+                "until": until,
                 "decidable": decidable,
                 "limit": limit,
                 "cursor": cursor,
@@ -377,6 +399,8 @@ class Client(BaseClient):
         state: str | None = None,
         group: str | None = None,
         user: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         decidable: bool | None = None,
         limit: int | None = None,
         cursor: str | None = None,
@@ -392,6 +416,8 @@ class Client(BaseClient):
                 "state": state,
                 "group": group,
                 "user": user,
+                "since": since,
+                "until": until,
                 "decidable": decidable,
                 "limit": limit,
                 "cursor": cursor,
@@ -423,8 +449,9 @@ class Client(BaseClient):
     def close_access_review(self, review: str, **options: Unpack[WriteOptions]) -> types.AccessReview:
         """Ends an access review early.
 
-        It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`. A
-        large review is still `closing` in the response. Permission: `iam:groups:write`.
+        It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`, and so
+        do grants that are newer than the review. A large review, or one that waits for a provisioned application,
+        is still `closing` in the response. Permission: `iam:groups:write`.
 
         `review`: The access review's ID.
         """
@@ -457,9 +484,9 @@ class Client(BaseClient):
         """Keeps or removes the grants of some items.
 
         Whoever may remove a grant decides about it, except its holder. All decisions apply together or not at
-        all. A second decision, or one after the review has ended, is `already_decided`. A member of a group that
-        a directory manages or an identity provider maps is `removal_pending` until that source removes the
-        member.
+        all. A second decision, or one after the review has ended, is `already_decided`. A grant that a directory,
+        an identity provider or a configuration would bring back is `removal_pending` until that source removes
+        it.
 
         `review`: The access review's ID.
         """
@@ -2188,6 +2215,38 @@ class Client(BaseClient):
         )
         return cast("types.Changed", self._json(call))
 
+    def close_account(self, account: str, **options: Unpack[WriteOptions]) -> types.ListedAccount:
+        """Closes an account.
+
+        As if its root user had closed it, but also while it provisions users. It can be reopened for 30 days.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/accounts/{account}/close",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.ListedAccount", self._json(call))
+
+    def close_token_accounts(self, token: str, **options: Unpack[WriteOptions]) -> types.ChangedAccounts:
+        """Closes the accounts that a tenant creation token has created.
+
+        Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/tenant-tokens/{token}/accounts/close",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+        )
+        return cast("types.ChangedAccounts", self._json(call))
+
     def create_account_as_operator(
         self,
         body: types.OperatorNewAccount,
@@ -2195,7 +2254,8 @@ class Client(BaseClient):
     ) -> types.OpenedAccount:
         """Creates an account with its root user.
 
-        Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.
+        Also accepts a tenant creation token, up to its quota. Works while tenant creation is closed, and has no
+        rate limit.
         """
         call = Call("POST", "/v1/cluster/accounts", WriteOptions, options, json=body)
         return cast("types.OpenedAccount", self._json(call))
@@ -2577,6 +2637,38 @@ class Client(BaseClient):
         )
         return cast("types.RestoredAccount", self._json(call))
 
+    def resume_account(self, account: str, **options: Unpack[WriteOptions]) -> types.ListedAccount:
+        """Resumes a suspended account.
+
+        API keys work again. Users must sign in again.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/accounts/{account}/resume",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.ListedAccount", self._json(call))
+
+    def resume_token_accounts(self, token: str, **options: Unpack[WriteOptions]) -> types.ChangedAccounts:
+        """Resumes the accounts that a tenant creation token has created.
+
+        Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/tenant-tokens/{token}/accounts/resume",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+        )
+        return cast("types.ChangedAccounts", self._json(call))
+
     def revoke_certificates(self, node: str, **options: Unpack[CallOptions]) -> types.RevokedCertificates:
         """Revokes all certificates of a node.
 
@@ -2736,6 +2828,39 @@ class Client(BaseClient):
         )
         return cast("types.Changed", self._json(call))
 
+    def suspend_account(self, account: str, **options: Unpack[WriteOptions]) -> types.ListedAccount:
+        """Suspends an account.
+
+        Nobody can sign in, no token or key is valid, and no email is sent. It keeps its data until you resume or
+        close it. Only for accounts with a root user.
+
+        `account`: The account ID (12 digits), the account's slug, `main` or `default`.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/accounts/{account}/suspend",
+            WriteOptions,
+            options,
+            path_values={"account": account},
+        )
+        return cast("types.ListedAccount", self._json(call))
+
+    def suspend_token_accounts(self, token: str, **options: Unpack[WriteOptions]) -> types.ChangedAccounts:
+        """Suspends the accounts that a tenant creation token has created.
+
+        Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "POST",
+            "/v1/cluster/tenant-tokens/{token}/accounts/suspend",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+        )
+        return cast("types.ChangedAccounts", self._json(call))
+
     def update_account(
         self,
         account: str,
@@ -2757,6 +2882,28 @@ class Client(BaseClient):
             json=body,
         )
         return cast("types.ListedAccount", self._json(call))
+
+    def update_tenant_token(
+        self,
+        token: str,
+        body: types.TenantTokenPatch,
+        **options: Unpack[WriteOptions],
+    ) -> types.TenantToken:
+        """Changes the quota of a tenant creation token.
+
+        The accounts that it has created stay, even if they are more.
+
+        `token`: The token's ID, not the token itself.
+        """
+        call = Call(
+            "PATCH",
+            "/v1/cluster/tenant-tokens/{token}",
+            WriteOptions,
+            options,
+            path_values={"token": token},
+            json=body,
+        )
+        return cast("types.TenantToken", self._json(call))
 
     def apply_config(self, body: types.ConfigRequest, **options: Unpack[WriteOptions]) -> types.AppliedConfig:
         """Applies a configuration atomically.
@@ -2986,12 +3133,14 @@ class Client(BaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users with administrative rights, as CSV.
 
         These are the root user, the cluster's operators, and all users with a role that has an administrative
-        permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+        permission or manages roles or groups. It also requires `iam:users:read`. `machines=true` adds the service
+        accounts with such a role, and the SCIM clients. Permission: `iam:roles:read`.
 
         `search`: Only users who have all these words in their username, email address, first or last name,
         ignoring case and accents. At most 200 characters.
@@ -3010,6 +3159,10 @@ class Client(BaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3025,6 +3178,7 @@ class Client(BaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3042,6 +3196,7 @@ class Client(BaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who may use an application, and why, as CSV.
@@ -3068,6 +3223,10 @@ class Client(BaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3084,6 +3243,7 @@ class Client(BaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3101,6 +3261,7 @@ class Client(BaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users of a group and of the groups in it, as CSV.
@@ -3126,6 +3287,10 @@ class Client(BaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3142,6 +3307,7 @@ class Client(BaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3158,6 +3324,7 @@ class Client(BaseClient):
         attribute: str | None = None,
         attribute_columns: str | None = None,
         unused_days: int | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> bytes:
         """Lists the users who have a role, directly or through a group, as CSV.
@@ -3182,6 +3349,10 @@ class Client(BaseClient):
         column `attributes.NAME`.
 
         `unused_days`: For an application: only users without a known sign-in to it in so many days.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3197,6 +3368,7 @@ class Client(BaseClient):
                 "attribute": attribute,
                 "attribute_columns": attribute_columns,
                 "unused_days": unused_days,
+                "machines": machines,
             },
             is_transfer=True,
         )
@@ -3252,12 +3424,14 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users with administrative rights.
 
         These are the root user, the cluster's operators, and all users with a role that has an administrative
-        permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+        permission or manages roles or groups. It also requires `iam:users:read`. `machines=true` adds the service
+        accounts with such a role, and the SCIM clients. Permission: `iam:roles:read`.
 
         `search`: Only users who have all these words in their username, email address, first or last name,
         ignoring case and accents. At most 200 characters.
@@ -3281,6 +3455,10 @@ class Client(BaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3297,6 +3475,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", self._json(call))
@@ -3313,6 +3492,7 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> Iterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_administrators`. `limit` is the page size."""
@@ -3331,6 +3511,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -3348,6 +3529,7 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users who may use an application, and why.
@@ -3379,6 +3561,10 @@ class Client(BaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3396,6 +3582,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", self._json(call))
@@ -3413,6 +3600,7 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> Iterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_client_users`. `limit` is the page size."""
@@ -3432,6 +3620,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -3449,6 +3638,7 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users of a group and of the groups in it.
@@ -3479,6 +3669,10 @@ class Client(BaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3496,6 +3690,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", self._json(call))
@@ -3513,6 +3708,7 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> Iterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_group_users`. `limit` is the page size."""
@@ -3532,6 +3728,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -3548,6 +3745,7 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.UserWithAccessPage:
         """Lists the users who have a role, directly or through a group.
@@ -3577,6 +3775,10 @@ class Client(BaseClient):
         limited number of users: it can be short or empty and still have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `machines`: For administrators, without a filter: `true` also lists service accounts and SCIM clients.
+        That requires `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to
+        a CSV file.
         """
         call = Call(
             "GET",
@@ -3593,6 +3795,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return cast("types.UserWithAccessPage", self._json(call))
@@ -3609,6 +3812,7 @@ class Client(BaseClient):
         unused_days: int | None = None,
         limit: int | None = None,
         cursor: str | None = None,
+        machines: bool | None = None,
         **options: Unpack[ReadOptions],
     ) -> Iterator[types.UserWithAccess]:
         """Yields the items of all pages of `list_role_users`. `limit` is the page size."""
@@ -3627,6 +3831,7 @@ class Client(BaseClient):
                 "unused_days": unused_days,
                 "limit": limit,
                 "cursor": cursor,
+                "machines": machines,
             },
         )
         return self._items(call)
@@ -5289,17 +5494,28 @@ class Client(BaseClient):
         )
         self._send(call)
 
-    def remove_factor(self, user: str, factor: str, **options: Unpack[WriteOptions]) -> None:
+    def remove_factor(
+        self,
+        user: str,
+        factor: str,
+        *,
+        sign_out: bool | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> None:
         """Removes an MFA factor.
 
         Without an authenticator app, phone or security key, the password is enough to sign in, even if there is a
-        passkey, unless the account requires MFA. Removing the last factor also deletes the recovery codes.
-        Permission: `iam:users:write`, except for requests about yourself.
+        passkey, unless the account requires MFA. Removing the last factor also deletes the recovery codes. A lost
+        device stays signed in, unless you send `sign_out=true`. Permission: `iam:users:write`, except for
+        requests about yourself.
 
         `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
         if the value is ambiguous.
 
         `factor`: The factor's ID.
+
+        `sign_out`: Also signs the user out everywhere but in the caller's own session. That includes applications
+        and their offline refresh tokens. For another user, it requires `iam:sessions:end`. Default: `false`.
         """
         call = Call(
             "DELETE",
@@ -5307,6 +5523,7 @@ class Client(BaseClient):
             WriteOptions,
             options,
             path_values={"user": user, "factor": factor},
+            query={"sign_out": sign_out},
         )
         self._send(call)
 
@@ -5639,6 +5856,34 @@ class Client(BaseClient):
         )
         return self._send(call).content
 
+    def export_offboardings(
+        self,
+        *,
+        format: Literal["csv"],
+        since: str | None = None,
+        until: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> bytes:
+        """Lists the incomplete offboardings, or all of a period, as CSV.
+
+        They are ordered by user ID. A user who is active again is not listed, nor one who was deleted more than
+        90 days ago. Permission: `iam:users:read`.
+
+        `since`: Lists all users who were disabled or deleted from this time on (RFC 3339), also if their
+        offboarding is complete.
+
+        `until`: The same for those before this time (RFC 3339).
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/offboardings",
+            ReadOptions,
+            options,
+            query={"format": format, "since": since, "until": until},
+            is_transfer=True,
+        )
+        return self._send(call).content
+
     def get_offboarding(
         self,
         user: str,
@@ -5673,22 +5918,31 @@ class Client(BaseClient):
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         **options: Unpack[ReadOptions],
     ) -> types.OffboardingPage:
-        """Lists the incomplete offboardings.
+        """Lists the incomplete offboardings, or all of a period.
 
-        They are ordered by user ID. Permission: `iam:users:read`.
+        They are ordered by user ID. A user who is active again is not listed, nor one who was deleted more than
+        90 days ago. Permission: `iam:users:read`.
 
-        `limit`: The page size: 1 to 200, by default 50.
+        `limit`: The page size: 1 to 200, by default 50. With a period, a page can be short or empty and still
+        have a `next`.
 
         `cursor`: `next` from the previous page.
+
+        `since`: Lists all users who were disabled or deleted from this time on (RFC 3339), also if their
+        offboarding is complete.
+
+        `until`: The same for those before this time (RFC 3339).
         """
         call = Call(
             "GET",
             "/v1/accounts/{account}/offboardings",
             ReadOptions,
             options,
-            query={"limit": limit, "cursor": cursor},
+            query={"limit": limit, "cursor": cursor, "since": since, "until": until},
         )
         return cast("types.OffboardingPage", self._json(call))
 
@@ -5697,6 +5951,8 @@ class Client(BaseClient):
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
         **options: Unpack[ReadOptions],
     ) -> Iterator[types.Offboarding]:
         """Yields the items of all pages of `list_offboardings`. `limit` is the page size."""
@@ -5705,7 +5961,7 @@ class Client(BaseClient):
             "/v1/accounts/{account}/offboardings",
             ReadOptions,
             options,
-            query={"limit": limit, "cursor": cursor},
+            query={"limit": limit, "cursor": cursor, "since": since, "until": until},
         )
         return self._items(call)
 

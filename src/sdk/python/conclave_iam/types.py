@@ -15,25 +15,45 @@ class Accepted(TypedDict):
     """A human-readable confirmation."""
 
 
+class AccessAtClose(TypedDict):
+    """Subjects of a review, each as `client/ID`, `group/ID` or `administrators`."""
+
+    access: list[str]
+    """Those that the holder had."""
+    accounts: list[str]
+    """The applications that no longer admitted the holder, and had not confirmed the deactivation of the provisioned
+    account.
+    """
+    checked_at: str
+    """When the access was computed (RFC 3339)."""
+    eligible: list[str]
+    """Those that the holder could activate."""
+
+
 class AccessDifference(TypedDict):
     """What happens to one application, role or permission."""
 
     gained: AccessTally
     """Those who do not have it now, and would have it."""
+    gained_eligibility: NotRequired[AccessTally]
+    """Users who would not have it, but could newly get it by activating a group. Missing if there are none."""
     id: NotRequired[str]
     """The client ID of an application."""
     kept: list[KeptAccess]
     """Those who would lose one way to it, by a way that remains."""
     kind: str
     """`administration` (being an administrator), `credentials` (those, and an email address, that a lesser
-    administrator has set, which new administrative rights revoke), `application`, `provisioned_account` (an
-    active account in a provisioned application: those who lose it are deactivated there), `role`, `permission`,
-    or `resource_permission` for a permission on at least one type or resource.
+    administrator has set, which new administrative rights revoke), `exemption` (from an access policy; listed
+    only with `iam:settings:read`), `application`, `provisioned_account` (an active account in a provisioned
+    application: those who lose it are deactivated there), `role`, `permission`, or `resource_permission` for a
+    permission on at least one type or resource.
     """
     lost: AccessTally
     """Those who have it now, and would not."""
+    lost_eligibility: NotRequired[AccessTally]
+    """Users who can get it now by activating a group, and then could not. Missing if there are none."""
     name: NotRequired[str]
-    """The name of the application, the role or the permission."""
+    """The name of the access policy, the application, the role or the permission."""
     on: NotRequired[str]
     """Where a role applies: `*`, a type such as `record/*`, or a resource."""
 
@@ -273,7 +293,7 @@ class AccessRequest(TypedDict):
     canceled_at: NotRequired[str]
     """When it was canceled (RFC 3339)."""
     comment: NotRequired[str]
-    """The approver's note. Missing once the user is deleted."""
+    """The approver's note. Missing once the user is deleted, except for auditors with `keep_deleted_logins`."""
     created_at: str
     """When it was sent (RFC 3339)."""
     decidable: bool
@@ -292,15 +312,17 @@ class AccessRequest(TypedDict):
     """The requested group."""
     id: str
     """The request's ID."""
+    independence: NotRequired[str]
+    """`self`, only if that and the requester may be one person: one of them has set a credential of the other."""
     reason: NotRequired[str]
-    """Why the user needs it. Missing once the user is deleted."""
+    """Why the user needs it. Missing once the user is deleted, except for auditors with `keep_deleted_logins`."""
     removed: NotRequired[bool]
     """Only if the user has lost the approved membership before its end."""
     removed_at: NotRequired[str]
     """When that was (RFC 3339), if it is known."""
     state: str
-    """`pending`, `approved` (also after the membership has ended), `denied`, `canceled`, or `expired` after 7 days
-    without a decision.
+    """`pending`, `approved` (also after the membership has ended), `denied`, `canceled` before a decision, or
+    `expired` after 7 days without a decision.
     """
     user: AccessParty
     """The requester."""
@@ -343,9 +365,11 @@ class AccessRequestGain(TypedDict):
     """Something that an approval gives."""
 
     kind: str
-    """`administration`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`."""
+    """`administration`, `exemption` (from an access policy), `application`, `provisioned_account`, `role`,
+    `permission` or `resource_permission`.
+    """
     name: NotRequired[str]
-    """The name of the application, the role or the permission."""
+    """The name of the access policy, the application, the role or the permission."""
     on: NotRequired[str]
     """Where a role applies: `*`, a type or a resource."""
 
@@ -407,8 +431,8 @@ class AccessReview(TypedDict):
     sha256: NotRequired[str]
     """Once it is closed: the SHA-256 of its CSV file in hexadecimal, as in the event `access-review.close`."""
     state: str
-    """`listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or before all items were
-    listed.
+    """`listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or because not all items
+    could be listed.
     """
     undecided: str
     """What happens to open group memberships then: `keep` or `remove`."""
@@ -444,12 +468,20 @@ class AccessReviewGrant(TypedDict):
     name: str
     """Its name."""
     type: str
-    """`group`, `role`, `application` for an entry of `access.users`, or `operator`."""
+    """`group`, `role`, `application` for an entry of `access.users`, `operator`, or `everyone` for an application
+    that admits all users.
+    """
 
 
 class AccessReviewItem(TypedDict):
-    """One direct grant, as it was when the review started. Only the names of users and service accounts are current."""
+    """One direct grant, as it was when the review listed it. Only the names of users and service accounts are
+    current.
+    """
 
+    added_at_close: NotRequired[bool]
+    """Only for a grant that the review found when it closed."""
+    at_close: NotRequired[AccessAtClose]
+    """With `iam:audit:read`, once the review is closed: what the holder had then, by any grant."""
     can_decide: bool
     """Whether the caller can decide it now."""
     comment: NotRequired[str]
@@ -476,6 +508,8 @@ class AccessReviewItem(TypedDict):
     """Who has the grant."""
     id: str
     """Its ID within the review."""
+    independence: NotRequired[str]
+    """`self`, only if the reviewer and the holder may be one person: one of them has set a credential of the other."""
     last_sign_in_at: NotRequired[str]
     """When the user had last signed in (RFC 3339)."""
     mfa: NotRequired[str]
@@ -560,11 +594,13 @@ class AccessReviewProgress(TypedDict):
     kept: int
     """Those that a reviewer has confirmed."""
     not_reviewed: int
-    """Those that were open when the review ended."""
+    """Those that were open when the review ended, or were added then."""
     open: int
     """Those that await a decision."""
     removal_pending: int
-    """Those that a directory or an identity provider must still remove."""
+    """Those that a directory, an identity provider or a configuration must still remove, or whose provisioned
+    account was active at the close.
+    """
     removed: int
     """Those whose grant is gone."""
     total: int
@@ -579,7 +615,7 @@ class AccessStep(TypedDict):
     everyone: bool
     """Whether this is an application that allows all users."""
     expires_at: NotRequired[str]
-    """For the user's own membership in a group: when it ends (RFC 3339)."""
+    """For the user's own membership in a group, or a role that expires: when it ends (RFC 3339)."""
     granted_at: NotRequired[str]
     """When it was granted (RFC 3339). Missing if that is unknown."""
     granted_by: NotRequired[AccessGrantor]
@@ -589,7 +625,7 @@ class AccessStep(TypedDict):
     name: NotRequired[str]
     """Its name. Missing for a group or role that the caller may not read."""
     type: str
-    """`group`, `role` or `application`. For administrators also `root` or `operator`."""
+    """`group`, `role` or `application`. For administrators also `root`, `operator` or `scim_client`."""
 
 
 class AccessTally(TypedDict):
@@ -615,7 +651,7 @@ class Account(TypedDict):
     slug: NotRequired[str]
     """The name that works in URLs in place of the ID, if an operator has set one."""
     state: str
-    """`open` or `closed`."""
+    """`open`, `suspended` or `closed`."""
 
 
 class AccountPatch(TypedDict):
@@ -1110,6 +1146,15 @@ class Changed(TypedDict):
     """`false` if it was already so, and nothing changed."""
 
 
+class ChangedAccounts(TypedDict):
+    """What a request has done to the accounts of a tenant creation token."""
+
+    changed: int
+    """How many accounts it has changed."""
+    remaining: int
+    """How many are left for a further request, including those that are being restored."""
+
+
 class ChangedMembership(TypedDict):
     """The state of the cluster after a membership change."""
 
@@ -1221,6 +1266,8 @@ class Client(TypedDict):
     """The recipe whose instructions the console shows for this client."""
     refresh_idle_seconds: NotRequired[int]
     """A refresh token expires if it is not used for this many seconds."""
+    revoke_on_lost_claims: NotRequired[bool]
+    """Whether a session ends when its user loses any group or role that its claims have named."""
     saml: NotRequired[ClientSaml]
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
@@ -1457,6 +1504,10 @@ class ClientPatch(TypedDict):
     """Whether the client must use pushed authorization requests (PAR, RFC 9126). Default: `false`."""
     resources: NotRequired[list[str] | None]
     """The resource indicators (RFC 8707) of the APIs that this client represents. It can introspect tokens for them."""
+    revoke_on_lost_claims: NotRequired[bool | None]
+    """Whether a session ends, with a logout token, when its user loses any group or role that its claims have named.
+    If not, only the end of a membership with an end date does that. Default: `false`.
+    """
     saml: NotRequired[ClientSamlSettings | None]
     """SAML 2.0, for an application that signs its users in that way. It requires `access`. Removing it deletes the
     SAML keys.
@@ -2295,6 +2346,11 @@ class GroupRequests(TypedDict):
     """
     max_duration_s: int
     """The longest membership, in seconds: from 5 minutes to a year, or to 24 hours without approval."""
+    strict_mfa: NotRequired[bool | None]
+    """Only without approval. Whether an activation ends the user's sessions without MFA, and requires an
+    administrator's confirmation of a factor that was set up with only a password. If it is absent, it keeps its
+    value, at first `false`.
+    """
 
 
 class Holder(TypedDict):
@@ -2368,10 +2424,14 @@ class IdentityProvider(TypedDict):
     """Whether users can sign in there."""
     encrypt: NotRequired[bool]
     """For SAML: whether our metadata offers an encryption key."""
+    enforce_for_domains: bool
+    """With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet."""
     entity_id: NotRequired[str]
     """For SAML: the provider's entity ID."""
     exclusive: bool
     """Enforce SSO: whether its users can sign in only there."""
+    exempt_emails: list[str]
+    """With `exclusive`: the email addresses of users who may sign in in any way."""
     groups: NotRequired[IdentityProviderGroups]
     """The groups whose memberships follow a claim."""
     groups_base: NotRequired[str]
@@ -2511,10 +2571,17 @@ class IdentityProviderSettings(TypedDict):
     """Whether users can sign in there. Default: `true`."""
     encrypt: NotRequired[bool | None]
     """For SAML: whether our metadata offers an encryption key. Default: `false`."""
+    enforce_for_domains: NotRequired[bool | None]
+    """With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet. Their
+    first sign-in there links them, unless they are administrators or `link` is `never`. Not for GitHub, Apple and
+    LDAP. A configuration that omits it keeps it. Default: `false`.
+    """
     entity_id: NotRequired[str | None]
     """For SAML: the provider's entity ID. It cannot change."""
     exclusive: NotRequired[bool | None]
     """Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`."""
+    exempt_emails: NotRequired[list[str] | None]
+    """With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP."""
     groups: NotRequired[IdentityProviderGroups | None]
     """The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`."""
     groups_base: NotRequired[str | None]
@@ -3105,7 +3172,9 @@ class ListedAccount(TypedDict):
     slug: NotRequired[str | None]
     """The name that works in URLs in place of the ID."""
     state: str
-    """`open` or `closed`."""
+    """`open`, `suspended` or `closed`."""
+    tenant_token: NotRequired[str]
+    """The ID of the tenant creation token that has created it, if that is known."""
 
 
 class ListedAccountPage(TypedDict):
@@ -3647,6 +3716,10 @@ class NewClient(TypedDict):
     """Whether the client must use pushed authorization requests (PAR, RFC 9126). Default: `false`."""
     resources: NotRequired[list[str]]
     """The resource indicators (RFC 8707) of the APIs that this client represents. It can introspect tokens for them."""
+    revoke_on_lost_claims: NotRequired[bool | None]
+    """Whether a session ends, with a logout token, when its user loses any group or role that its claims have named.
+    If not, only the end of a membership with an end date does that. Default: `false`.
+    """
     saml: NotRequired[ClientSamlSettings | None]
     """SAML 2.0, for an application that signs its users in that way. It requires `access`."""
     scopes: NotRequired[list[str]]
@@ -3719,6 +3792,8 @@ class NewClientWithSecret(TypedDict):
     """The recipe whose instructions the console shows for this client."""
     refresh_idle_seconds: NotRequired[int]
     """A refresh token expires if it is not used for this many seconds."""
+    revoke_on_lost_claims: NotRequired[bool]
+    """Whether a session ends when its user loses any group or role that its claims have named."""
     saml: NotRequired[ClientSaml]
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
@@ -3946,10 +4021,17 @@ class NewIdentityProvider(TypedDict):
     """Whether users can sign in there. Default: `true`."""
     encrypt: NotRequired[bool | None]
     """For SAML: whether our metadata offers an encryption key. Default: `false`."""
+    enforce_for_domains: NotRequired[bool | None]
+    """With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet. Their
+    first sign-in there links them, unless they are administrators or `link` is `never`. Not for GitHub, Apple and
+    LDAP. A configuration that omits it keeps it. Default: `false`.
+    """
     entity_id: NotRequired[str | None]
     """For SAML: the provider's entity ID. It cannot change."""
     exclusive: NotRequired[bool | None]
     """Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`."""
+    exempt_emails: NotRequired[list[str] | None]
+    """With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP."""
     groups: NotRequired[IdentityProviderGroups | None]
     """The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`."""
     groups_base: NotRequired[str | None]
@@ -4266,6 +4348,8 @@ class NewTenantToken(TypedDict):
 
     expires_in_s: NotRequired[int | None]
     """Seconds until the token expires: up to 366 days, by default 90 days."""
+    max_accounts: NotRequired[int | None]
+    """The quota: how many accounts it can create in all. By default, there is none."""
     name: str
     """Its name in lists and in the audit log."""
 
@@ -4797,6 +4881,19 @@ class PasswordsRule(TypedDict):
     """The account's own policy, for all APIs and pages. Without it, `/v1` has the defaults below, `/api/v1` stricter
     ones, and `/iam/v1` none. The hosted pages require 15 characters, or 8 if MFA is always required for everyone.
     """
+
+
+class PendingRetention(TypedDict):
+    """A shorter retention that deletes nothing yet. To cancel it, set `retention` to the value of `in_force`."""
+
+    announced_at: str
+    """When it was announced to the administrators (RFC 3339)."""
+    confirmed: bool
+    """Whether a holder of `*` has set or confirmed it."""
+    due_at: str
+    """From when it applies, if it is confirmed (RFC 3339)."""
+    in_force: RetentionRule
+    """The retention that applies meanwhile."""
 
 
 class PendingWork(TypedDict):
@@ -5955,6 +6052,8 @@ class Settings(TypedDict):
     """
     passwords: PasswordsRule
     """The password policy for new passwords."""
+    pending_retention: NotRequired[PendingRetention]
+    """Only while a shorter `retention` does not apply yet."""
     registration: RegistrationRule
     """Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages."""
     registration_domains: list[str]
@@ -5964,7 +6063,7 @@ class Settings(TypedDict):
     remember_days: int
     """For how many days a remembered device skips MFA: 0 (disabled) to 90."""
     retention: RetentionRule
-    """The retention of the audit log."""
+    """The retention of the audit log, as it was last set."""
     review_manual_grants: bool
     """Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
     Those from any other source always do. Disabling it requires `*`.
@@ -6014,6 +6113,8 @@ class SettingsPatch(TypedDict):
     """When failed sign-ins raise an alert."""
     confirm: NotRequired[bool]
     """Must be `true` to require MFA for everyone, because the older APIs do not support it."""
+    confirm_retention: NotRequired[bool]
+    """Confirms the shorter `retention` in this request, which somebody else has set. It requires `*`."""
     keep_deleted_logins: NotRequired[bool | None]
     """Whether the username and email address of a deleted user are kept for the retention period of the audit log.
     Disabling it erases those that were kept.
@@ -6041,7 +6142,9 @@ class SettingsPatch(TypedDict):
     remember_days: NotRequired[int | None]
     """For how many days a remembered device skips MFA: 0 (disabled) to 90."""
     retention: NotRequired[RetentionRule | None]
-    """The retention of the audit log."""
+    """The retention of the audit log. A shorter one is announced to the administrators, and applies 7 days later if
+    a holder of `*` has set or confirmed it.
+    """
     review_manual_grants: NotRequired[bool | None]
     """Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
     Those from any other source always do. Disabling it requires `*`.
@@ -6516,6 +6619,8 @@ class SupportAddress(TypedDict):
 class TenantToken(TypedDict):
     """A tenant creation token, without its secret."""
 
+    accounts_created: int
+    """How many accounts count against the quota. Closed ones do too."""
     created_at: str
     """When it was created (RFC 3339)."""
     created_by: NotRequired[str | None]
@@ -6524,10 +6629,19 @@ class TenantToken(TypedDict):
     """When the token expires (RFC 3339)."""
     id: str
     """The token's ID, by which it is revoked."""
+    max_accounts: NotRequired[int | None]
+    """The quota: how many accounts it can create in all. `null` if there is none."""
     name: str
     """Its name in lists and in the audit log."""
     state: str
     """`active` or `expired`."""
+
+
+class TenantTokenPatch(TypedDict):
+    """Fields that are left out stay as they are."""
+
+    max_accounts: NotRequired[int | None]
+    """The quota: how many accounts it can create in all. `null` removes it."""
 
 
 class TenantTokens(TypedDict):
@@ -6774,6 +6888,8 @@ class UserWithAccess(TypedDict):
     """
     paths: list[AccessPath]
     """Each way in which the user has the access, the shortest first. The access ends only when all of them are gone."""
+    principal_type: NotRequired[str]
+    """Only with `machines=true`, if `user` describes no user: `service_account` or `scim_client`."""
     truncated: NotRequired[bool]
     """Only if the paths are too many for a response: then one is listed. The CSV file has all."""
     user: AccessProfile

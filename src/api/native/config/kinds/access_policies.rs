@@ -84,7 +84,8 @@ impl Kind for AccessPolicies {
 
         if !adopt {
             let right = GroupRight::Exemption(policy.name.clone());
-            check_named_groups(scope, item, &right, policy.except_groups.iter().copied())?;
+            check_named_groups(scope, item, &right, policy.except_groups.iter().copied())
+                .map_err(|problem| problem.with("field", "except_groups"))?;
         }
         Ok(vec![Action::AccessPolicy(AccessPolicyCommand::SetPolicy(policy))].into())
     }

@@ -60,7 +60,12 @@ pub(in crate::authentication::credential) fn list_confirmers(
     let Caller::SignedIn { principal, .. } = *context.caller else {
         return Ok(BTreeSet::new());
     };
-    super::list_behind(context.rows, context.account, principal, None, context.at)
+
+    let mut confirmers = super::list_behind(context.rows, context.account, principal, None, context.at)?;
+    for one in confirmers.clone() {
+        confirmers.extend(list_password_authors(context.rows, context.account, one)?);
+    }
+    Ok(confirmers)
 }
 
 /// Call this after the password was replaced without them.

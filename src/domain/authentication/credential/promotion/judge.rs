@@ -267,7 +267,7 @@ impl<'r> Judge<'r> {
             return Ok(*could);
         }
 
-        let me = Me::of_author(self.rows, self.account, &author);
+        let me = Me::of(self.rows, self.account, &author);
         let could = is_allowed(me.and_then(|me| grant(&me.knowing(&rights.known), right)))?;
         rights.could_grant.insert(right.clone(), could);
         Ok(could)

@@ -2,14 +2,17 @@
 
 use super::first_factors::configure_mail;
 use super::*;
-use crate::authority::Me;
 use crate::credential::CredentialCommand;
 use crate::factor::{self, FactorCommand, TotpSecret, unconfirmed};
+use crate::mail::invitation::profile::Profile;
+use crate::mail::invitation::{self, Invitation};
 use crate::mail::link::LinkCommand;
+use crate::role::RoleChanges;
 use crate::user::UserChanges;
 use crate::user::deletion::DeletionCommand;
 use crate::{FactorId, session};
 
+const INVITED: UserId = UserId::new(Uuid::from_u128(5));
 const WEAK: SessionId = SessionId::new(Uuid::from_u128(200));
 
 fn with_strict_mfa(is_on: bool) -> World {
@@ -151,15 +154,67 @@ fn administrators_hear_of_an_activation_that_gives_administrative_rights() {
     }
 }
 
-#[test]
-fn an_author_keeps_the_rights_that_she_can_activate() {
-    let reset = Action::Link(LinkCommand::CreatePasswordLink { user: HANK });
-    let may = |world: &World| Me::of_author(&world.rows, acme(), &MEMBER).unwrap().may(&reset).is_ok();
-    let mut world = with_strict_mfa(false);
+fn invite(group: GroupId) -> Action {
+    let emails = vec![new_user(INVITED).email.unwrap()];
+    Action::Link(LinkCommand::invite(emails, Vec::new(), vec![group], None, Profile::default(), None))
+}
 
-    assert!(may(&world) && Me::of(&world.rows, acme(), &MEMBER).unwrap().may(&reset).is_err());
-    world.run(with_approval(ADMINS));
-    assert!(!may(&world));
+impl World {
+    fn find_invitation(&self) -> Option<Invitation> {
+        invitation::find_sent_to(&self.rows, acme(), &new_user(INVITED).email.unwrap(), self.now).unwrap()
+    }
+}
+
+#[test]
+fn an_invitation_outlasts_its_activation_but_not_the_eligibility() {
+    for is_eligible in [true, false] {
+        let mut world = with_strict_mfa(false);
+        configure_mail(&mut world);
+        world.request(ANN, ADMINS).unwrap();
+        world.send(ANN, invite(ADMINS)).unwrap();
+        let id = world.find_invitation().unwrap().id;
+
+        // A later activation does not hide the one that counts.
+        for _ in 0..2 {
+            let open = store::OpenIndex::Activations.find(&world.rows, acme(), ANN, ADMINS).unwrap();
+            world.cancel(open.unwrap().reference).unwrap();
+            world.request(ANN, ADMINS).unwrap();
+        }
+        world.run(leave(ADMINS));
+        if !is_eligible {
+            world.run(leave(TEAM));
+        }
+
+        let accept = LinkCommand::AcceptInvitation { invitation: id, user: new_user(INVITED) };
+        assert_eq!(world.execute(Actor::Anonymous, Action::Link(accept)).is_ok(), is_eligible);
+        if is_eligible {
+            assert_eq!(authority::holds(&world.rows, acme(), &Principal::User(INVITED), "*"), Ok(true));
+            assert!(user::find_password(&world.rows, acme(), INVITED).unwrap().is_some());
+        }
+    }
+}
+
+#[test]
+fn what_her_password_alone_has_created_gets_none_of_her_eligible_rights() {
+    const BEN: UserId = UserId::new(Uuid::from_u128(4));
+    let mut world = with_strict_mfa(false);
+    configure_mail(&mut world);
+    let add = [Permission::parse("iam:groups:write").unwrap()].into();
+    world.run(Action::UpdateRole {
+        role: role("desk"),
+        changes: RoleChanges { add, ..RoleChanges::default() },
+    });
+    world.run(Action::AssignRole { principal: MEMBER, role: role("desk") });
+    let earlier = world.request(ANN, ADMINS).unwrap();
+    world.cancel(earlier).unwrap();
+
+    world.send(ANN, invite(WIKI)).unwrap();
+    world.send(ANN, Action::CreateUser(new_user(BEN))).unwrap();
+    world.run(Action::Group(GroupCommand::AddMember { group: WIKI, member: Principal::User(BEN) }));
+    world.run(Action::Group(GroupCommand::AddGroup { group: ADMINS, member: WIKI }));
+
+    assert_eq!(world.find_invitation(), None);
+    assert!(user::find_password(&world.rows, acme(), BEN).unwrap().is_none());
 }
 
 #[test]

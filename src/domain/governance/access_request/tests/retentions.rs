@@ -6,8 +6,10 @@ use super::first_factors::configure_mail;
 use super::*;
 use crate::audit::retention::{self, DELAY};
 use crate::audit::{self, Trail, TrailCommand};
+use crate::restore::{self, Renewal};
 use crate::role::RoleChanges;
 use crate::settings::{self, Retention, SettingsChanges};
+use crate::user::deletion::DeletionCommand;
 
 const SHORT: Retention = Retention { acts: DAY, checks: 0 };
 
@@ -106,6 +108,46 @@ fn a_restore_does_not_shorten_the_retention() {
     world.restore(backup);
     assert_eq!(world.wait(DELAY), Retention::default());
     assert!(retention::find_pending(&world.rows, acme(), world.now).unwrap().is_some());
+}
+
+#[test]
+fn a_restored_cluster_does_not_apply_what_was_canceled_after_the_backup() {
+    let mut world = with_administrator();
+    world.send(ROOT, set(SHORT)).unwrap();
+
+    world.now = world.now.plus(DELAY);
+    restore::renew(&mut world.rows, world.now, 1_000, Renewal::Restored { keep_api_keys: false }, "")
+        .unwrap();
+    assert_eq!(world.wait(DELAY), Retention::default());
+    assert_eq!(world.list_notified(), [ROOT, HANK]);
+}
+
+#[test]
+fn the_logins_of_deleted_users_stay_meanwhile() {
+    let mut world = with_administrator();
+    world.run(DeletionCommand::KeepLogins(true).into());
+    world.run(Action::DeleteUser { user: ANN });
+    world.send(ROOT, set(SHORT)).unwrap();
+
+    for (days, is_kept) in [(6, true), (2, false)] {
+        world.wait(Lifetime(days * DAY.0));
+        assert_eq!(deleted_logins::find_expired(&world.rows, acme(), world.now).unwrap().is_empty(), is_kept);
+    }
+}
+
+#[test]
+fn other_notices_do_not_use_up_the_announcement() {
+    let mut world = with_administrator();
+    for _ in 0..40 {
+        world.run(Action::SetPassword {
+            user: ROOT,
+            password: PasswordHash::new("new".to_owned()),
+            history: 0,
+        });
+    }
+
+    world.send(HANK, set(SHORT)).unwrap();
+    assert_eq!(world.list_notified(), [ROOT, HANK]);
 }
 
 #[test]

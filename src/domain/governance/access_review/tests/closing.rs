@@ -4,7 +4,6 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::audit::{self, Trail};
-use crate::binding::{BindingKey, Grantee, Target};
 use crate::effective::{Audience, Entitlement, PathGoal, Tracer};
 use crate::offboarding::uses::{RemoteUser, Use};
 
@@ -202,6 +201,20 @@ fn a_lead_who_moves_to_an_inner_group_has_a_row_for_it() {
     world.close();
     assert_eq!(world.evidence(LEAD), ["team-2 removed: client/aws", "team-3 not_reviewed (new): client/aws"]);
     assert_eq!(world.evidence(ANN), ["AWS removed: "]);
+}
+
+#[test]
+fn a_kept_grant_that_has_come_to_give_an_application_is_not_reviewed() {
+    let mut world = World::new();
+    world.add_aws();
+    world.happen(Event::SetRole(LEAD, false));
+    world.join(LEAD, 3);
+    world.start(ReviewSettings { groups: [team(3)].into(), ..of_aws() });
+    world.decide_by(signed_in(ADMIN), &Reviewed::Group(team(3)), person(LEAD), Keep).unwrap();
+
+    world.happen(Event::SetNesting(2, 3, true));
+    world.close();
+    assert_eq!(world.evidence(LEAD), [format!("team-3 not_reviewed: client/aws group/{}", team(3))]);
 }
 
 #[test]

@@ -87,3 +87,25 @@ fn a_password_from_a_holder_of_everything_is_recorded_until_somebody_else_confir
         }
     }
 }
+
+#[test]
+fn a_user_whom_a_holder_of_everything_has_created_does_not_make_her_key_independent() {
+    const HIRE: u8 = 6;
+    for is_created_by_hire in [true, false] {
+        let mut world = World::new();
+        world.add_user_by(signed_in(ADMIN), HIRE, &["admin"]);
+        let key = world.add_numbered_service(
+            0,
+            signed_in(if is_created_by_hire { HIRE } else { ADMIN }),
+            &["admin"],
+        );
+        let Actor::SignedIn { principal: robot, .. } = key else { unreachable!() };
+        world.execute(signed_in(HIRE), Action::Credential(CredentialCommand::Confirm(robot))).unwrap();
+        world.start(administrators());
+
+        let reviewed = Reviewed::Role(role("admin"));
+        let is_barred = world.decide_by(key, &reviewed, person(ADMIN), Keep).is_err();
+        assert_eq!(is_barred, !is_created_by_hire);
+        assert_eq!(world.is_self_decided(&reviewed, person(ADMIN)), is_created_by_hire);
+    }
+}

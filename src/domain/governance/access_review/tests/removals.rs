@@ -24,12 +24,21 @@ impl World {
 
     fn configure(&mut self, object: Object) {
         let key = encode(&object).unwrap();
-        let ownership = Ownership { object, owner: Label::parse("main").unwrap(), only_for: None };
+        let ownership = Ownership {
+            object,
+            owner: Label::parse("main").unwrap(),
+            only_for: None,
+            is_below_everything: false,
+        };
         tables::OWNERSHIP.put(&mut self.rows, ACCOUNT, &key, &ownership).unwrap();
     }
 
     fn pending(&self) -> Vec<Principal> {
-        list_pending_removals(&self.rows, ACCOUNT).unwrap().iter().map(|grant| grant.holder).collect()
+        list_pending_removals(&self.rows, ACCOUNT, |_| true)
+            .unwrap()
+            .iter()
+            .map(|grant| grant.holder)
+            .collect()
     }
 }
 

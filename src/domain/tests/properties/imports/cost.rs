@@ -54,6 +54,6 @@ fn count_step(users: usize) -> usize {
 #[test]
 fn a_new_user_takes_few_accesses() {
     let each = (count_step(20) - count_step(10)) / 10;
-    // 15 of them are writes, and 7 decide whether the logins may link an account in an application.
-    assert!(each <= 62, "{each}");
+    // 16 of them are writes, and 7 decide whether the logins may link an account in an application.
+    assert!(each <= 66, "{each}");
 }

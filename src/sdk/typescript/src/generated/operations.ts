@@ -158,7 +158,7 @@ export abstract class Operations {
    * You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
    */
   exportAccessRequests(query: t.ExportAccessRequestsQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["format", "state", "group", "user", "decidable"], response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["format", "state", "group", "user", "since", "until", "decidable"], response: "bytes" }, options);
   }
 
   /**
@@ -176,12 +176,12 @@ export abstract class Operations {
    * You get your own, and those for groups to which you may add members. With `iam:audit:read`, you get all.
    */
   listAccessRequests(query?: t.ListAccessRequestsQuery, options?: c.ReadOptions): c.Call<t.AccessRequestPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["state", "group", "user", "decidable", "limit", "cursor"], response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["state", "group", "user", "since", "until", "decidable", "limit", "cursor"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAccessRequests`. `limit` is the page size. */
   iterAccessRequests(query?: t.ListAccessRequestsQuery, options?: c.ReadOptions): AsyncGenerator<t.AccessRequest, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["state", "group", "user", "decidable", "limit", "cursor"], response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/access-requests`, query, queryKeys: ["state", "group", "user", "since", "until", "decidable", "limit", "cursor"], response: "json" }, options);
   }
 
   /**
@@ -196,8 +196,9 @@ export abstract class Operations {
   /**
    * Ends an access review early
    *
-   * It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`. A large
-   * review is still `closing` in the response. Permission: `iam:groups:write`.
+   * It requires the same rights as starting one, and removes nothing. Open items become `not_reviewed`, and so do
+   * grants that are newer than the review. A large review, or one that waits for a provisioned application, is
+   * still `closing` in the response. Permission: `iam:groups:write`.
    */
   closeAccessReview(review: string, options?: c.WriteOptions): c.Call<t.AccessReview> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/close`, response: "json", keyed: true }, options);
@@ -219,8 +220,8 @@ export abstract class Operations {
    * Keeps or removes the grants of some items
    *
    * Whoever may remove a grant decides about it, except its holder. All decisions apply together or not at all. A
-   * second decision, or one after the review has ended, is `already_decided`. A member of a group that a directory
-   * manages or an identity provider maps is `removal_pending` until that source removes the member.
+   * second decision, or one after the review has ended, is `already_decided`. A grant that a directory, an
+   * identity provider or a configuration would bring back is `removal_pending` until that source removes it.
    */
   decideAccessReviewItems(review: string, body: t.AccessReviewDecisions, options?: c.WriteOptions): c.Call<t.AccessReviewOutcome> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/access-reviews/${review}/decisions`, json: body, response: "json", keyed: true }, options);
@@ -892,9 +893,28 @@ export abstract class Operations {
   }
 
   /**
+   * Closes an account
+   *
+   * As if its root user had closed it, but also while it provisions users. It can be reopened for 30 days.
+   */
+  closeAccount(account: string, options?: c.WriteOptions): c.Call<t.ListedAccount> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/close`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Closes the accounts that a tenant creation token has created
+   *
+   * Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+   */
+  closeTokenAccounts(token: string, options?: c.WriteOptions): c.Call<t.ChangedAccounts> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/tenant-tokens/${token}/accounts/close`, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Creates an account with its root user
    *
-   * Also accepts a tenant creation token. Works while tenant creation is closed, and has no rate limit.
+   * Also accepts a tenant creation token, up to its quota. Works while tenant creation is closed, and has no rate
+   * limit.
    */
   createAccountAsOperator(body: t.OperatorNewAccount, options?: c.WriteOptions): c.Call<t.OpenedAccount> {
     return this.call({ method: "POST", path: () => path`/v1/cluster/accounts`, json: body, response: "json", keyed: true }, options);
@@ -1172,6 +1192,24 @@ export abstract class Operations {
   }
 
   /**
+   * Resumes a suspended account
+   *
+   * API keys work again. Users must sign in again.
+   */
+  resumeAccount(account: string, options?: c.WriteOptions): c.Call<t.ListedAccount> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/resume`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Resumes the accounts that a tenant creation token has created
+   *
+   * Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+   */
+  resumeTokenAccounts(token: string, options?: c.WriteOptions): c.Call<t.ChangedAccounts> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/tenant-tokens/${token}/accounts/resume`, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Revokes all certificates of a node
    *
    * If the node responds, it gets a new certificate first. Otherwise, it can no longer connect to the others.
@@ -1298,12 +1336,40 @@ export abstract class Operations {
   }
 
   /**
+   * Suspends an account
+   *
+   * Nobody can sign in, no token or key is valid, and no email is sent. It keeps its data until you resume or
+   * close it. Only for accounts with a root user.
+   */
+  suspendAccount(account: string, options?: c.WriteOptions): c.Call<t.ListedAccount> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/accounts/${account}/suspend`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Suspends the accounts that a tenant creation token has created
+   *
+   * Also for a revoked token. One request changes at most 200 accounts: repeat it until `remaining` is 0.
+   */
+  suspendTokenAccounts(token: string, options?: c.WriteOptions): c.Call<t.ChangedAccounts> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/tenant-tokens/${token}/accounts/suspend`, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Sets the slug of an account, or makes it the main account
    *
    * No issuer changes. Former slugs keep leading to the account, and no other account can get them.
    */
   updateAccount(account: string, body: t.AccountPatch, options?: c.WriteOptions): c.Call<t.ListedAccount> {
     return this.call({ method: "PATCH", path: () => path`/v1/cluster/accounts/${account}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Changes the quota of a tenant creation token
+   *
+   * The accounts that it has created stay, even if they are more.
+   */
+  updateTenantToken(token: string, body: t.TenantTokenPatch, options?: c.WriteOptions): c.Call<t.TenantToken> {
+    return this.call({ method: "PATCH", path: () => path`/v1/cluster/tenant-tokens/${token}`, json: body, response: "json", keyed: true }, options);
   }
 
   /**
@@ -1443,10 +1509,11 @@ export abstract class Operations {
    * Lists the users with administrative rights, as CSV
    *
    * These are the root user, the cluster's operators, and all users with a role that has an administrative
-   * permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+   * permission or manages roles or groups. It also requires `iam:users:read`. `machines=true` adds the service
+   * accounts with such a role, and the SCIM clients. Permission: `iam:roles:read`.
    */
   exportAdministrators(query: t.ExportAdministratorsQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "machines"], response: "bytes" }, options);
   }
 
   /**
@@ -1456,7 +1523,7 @@ export abstract class Operations {
    * machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
    */
   exportClientUsers(client: string, query: t.ExportClientUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "machines"], response: "bytes" }, options);
   }
 
   /**
@@ -1465,7 +1532,7 @@ export abstract class Operations {
    * It also requires `iam:users:read`. Permission: `iam:groups:read`.
    */
   exportGroupUsers(group: string, query: t.ExportGroupUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "machines"], response: "bytes" }, options);
   }
 
   /**
@@ -1475,7 +1542,7 @@ export abstract class Operations {
    * `iam:roles:read`.
    */
   exportRoleUsers(role: string, query: t.ExportRoleUsersQuery, options?: c.ReadOptions): c.Call<Blob> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days"], response: "bytes" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["format", "search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "machines"], response: "bytes" }, options);
   }
 
   /**
@@ -1502,15 +1569,16 @@ export abstract class Operations {
    * Lists the users with administrative rights
    *
    * These are the root user, the cluster's operators, and all users with a role that has an administrative
-   * permission or manages roles or groups. It also requires `iam:users:read`. Permission: `iam:roles:read`.
+   * permission or manages roles or groups. It also requires `iam:users:read`. `machines=true` adds the service
+   * accounts with such a role, and the SCIM clients. Permission: `iam:roles:read`.
    */
   listAdministrators(query?: t.ListAdministratorsQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listAdministrators`. `limit` is the page size. */
   iterAdministrators(query?: t.ListAdministratorsQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/administrators`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /**
@@ -1520,12 +1588,12 @@ export abstract class Operations {
    * machine-to-machine client has none. It also requires `iam:users:read`. Permission: `iam:clients:read`.
    */
   listClientUsers(client: string, query?: t.ListClientUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listClientUsers`. `limit` is the page size. */
   iterClientUsers(client: string, query?: t.ListClientUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/clients/${client}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /**
@@ -1534,12 +1602,12 @@ export abstract class Operations {
    * It also requires `iam:users:read`. Permission: `iam:groups:read`.
    */
   listGroupUsers(group: string, query?: t.ListGroupUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listGroupUsers`. `limit` is the page size. */
   iterGroupUsers(group: string, query?: t.ListGroupUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/groups/${group}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /**
@@ -1549,12 +1617,12 @@ export abstract class Operations {
    * `iam:roles:read`.
    */
   listRoleUsers(role: string, query?: t.ListRoleUsersQuery, options?: c.ReadOptions): c.Call<t.UserWithAccessPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listRoleUsers`. `limit` is the page size. */
   iterRoleUsers(role: string, query?: t.ListRoleUsersQuery, options?: c.ReadOptions): AsyncGenerator<t.UserWithAccess, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor"], response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/roles/${role}/users`, query, queryKeys: ["search", "without_mfa", "status", "role", "attribute", "attribute_columns", "unused_days", "limit", "cursor", "machines"], response: "json" }, options);
   }
 
   /**
@@ -2370,11 +2438,12 @@ export abstract class Operations {
    * Removes an MFA factor
    *
    * Without an authenticator app, phone or security key, the password is enough to sign in, even if there is a
-   * passkey, unless the account requires MFA. Removing the last factor also deletes the recovery codes.
-   * Permission: `iam:users:write`, except for requests about yourself.
+   * passkey, unless the account requires MFA. Removing the last factor also deletes the recovery codes. A lost
+   * device stays signed in, unless you send `sign_out=true`. Permission: `iam:users:write`, except for requests
+   * about yourself.
    */
-  removeFactor(user: string, factor: string, options?: c.WriteOptions): c.Call<void> {
-    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/users/${user}/factors/${factor}`, keyed: true }, options);
+  removeFactor(user: string, factor: string, options?: c.WriteOptions, query?: t.RemoveFactorQuery): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/users/${user}/factors/${factor}`, query, queryKeys: ["sign_out"], queryLast: true, keyed: true }, options);
   }
 
   /**
@@ -2516,6 +2585,16 @@ export abstract class Operations {
   }
 
   /**
+   * Lists the incomplete offboardings, or all of a period, as CSV
+   *
+   * They are ordered by user ID. A user who is active again is not listed, nor one who was deleted more than 90
+   * days ago. Permission: `iam:users:read`.
+   */
+  exportOffboardings(query: t.ExportOffboardingsQuery, options?: c.ReadOptions): c.Call<Blob> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, queryKeys: ["format", "since", "until"], response: "bytes" }, options);
+  }
+
+  /**
    * Shows whether a user's access has ended in each application
    *
    * It lists each application that the user has used or was provisioned to, once for each channel, and those that
@@ -2537,17 +2616,18 @@ export abstract class Operations {
   }
 
   /**
-   * Lists the incomplete offboardings
+   * Lists the incomplete offboardings, or all of a period
    *
-   * They are ordered by user ID. Permission: `iam:users:read`.
+   * They are ordered by user ID. A user who is active again is not listed, nor one who was deleted more than 90
+   * days ago. Permission: `iam:users:read`.
    */
   listOffboardings(query?: t.ListOffboardingsQuery, options?: c.ReadOptions): c.Call<t.OffboardingPage> {
-    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, queryKeys: ["limit", "cursor", "since", "until"], response: "json" }, options);
   }
 
   /** Yields the items of all pages of `listOffboardings`. `limit` is the page size. */
   iterOffboardings(query?: t.ListOffboardingsQuery, options?: c.ReadOptions): AsyncGenerator<t.Offboarding, void, undefined> {
-    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/offboardings`, query, queryKeys: ["limit", "cursor", "since", "until"], response: "json" }, options);
   }
 
   /**

@@ -6,24 +6,44 @@ export interface Accepted {
   message: string;
 }
 
+/** Subjects of a review, each as `client/ID`, `group/ID` or `administrators`. */
+export interface AccessAtClose {
+  /** Those that the holder had. */
+  access: string[];
+  /**
+   * The applications that no longer admitted the holder, and had not confirmed the deactivation of the provisioned
+   * account.
+   */
+  accounts: string[];
+  /** When the access was computed (RFC 3339). */
+  checked_at: string;
+  /** Those that the holder could activate. */
+  eligible: string[];
+}
+
 /** What happens to one application, role or permission. */
 export interface AccessDifference {
   /** Those who do not have it now, and would have it. */
   gained: AccessTally;
+  /** Users who would not have it, but could newly get it by activating a group. Missing if there are none. */
+  gained_eligibility?: AccessTally;
   /** The client ID of an application. */
   id?: string;
   /** Those who would lose one way to it, by a way that remains. */
   kept: KeptAccess[];
   /**
    * `administration` (being an administrator), `credentials` (those, and an email address, that a lesser
-   * administrator has set, which new administrative rights revoke), `application`, `provisioned_account` (an
-   * active account in a provisioned application: those who lose it are deactivated there), `role`, `permission`,
-   * or `resource_permission` for a permission on at least one type or resource.
+   * administrator has set, which new administrative rights revoke), `exemption` (from an access policy; listed
+   * only with `iam:settings:read`), `application`, `provisioned_account` (an active account in a provisioned
+   * application: those who lose it are deactivated there), `role`, `permission`, or `resource_permission` for a
+   * permission on at least one type or resource.
    */
   kind: string;
   /** Those who have it now, and would not. */
   lost: AccessTally;
-  /** The name of the application, the role or the permission. */
+  /** Users who can get it now by activating a group, and then could not. Missing if there are none. */
+  lost_eligibility?: AccessTally;
+  /** The name of the access policy, the application, the role or the permission. */
   name?: string;
   /** Where a role applies: `*`, a type such as `record/*`, or a resource. */
   on?: string;
@@ -252,7 +272,7 @@ export interface AccessRequest {
   briefing?: AccessRequestBriefing;
   /** When it was canceled (RFC 3339). */
   canceled_at?: string;
-  /** The approver's note. Missing once the user is deleted. */
+  /** The approver's note. Missing once the user is deleted, except for auditors with `keep_deleted_logins`. */
   comment?: string;
   /** When it was sent (RFC 3339). */
   created_at: string;
@@ -273,15 +293,17 @@ export interface AccessRequest {
   group: AccessRequestObject;
   /** The request's ID. */
   id: string;
-  /** Why the user needs it. Missing once the user is deleted. */
+  /** `self`, only if that and the requester may be one person: one of them has set a credential of the other. */
+  independence?: string;
+  /** Why the user needs it. Missing once the user is deleted, except for auditors with `keep_deleted_logins`. */
   reason?: string;
   /** Only if the user has lost the approved membership before its end. */
   removed?: boolean;
   /** When that was (RFC 3339), if it is known. */
   removed_at?: string;
   /**
-   * `pending`, `approved` (also after the membership has ended), `denied`, `canceled`, or `expired` after 7 days
-   * without a decision.
+   * `pending`, `approved` (also after the membership has ended), `denied`, `canceled` before a decision, or
+   * `expired` after 7 days without a decision.
    */
   state: string;
   /** The requester. */
@@ -321,9 +343,12 @@ export interface AccessRequestDenial {
 
 /** Something that an approval gives. */
 export interface AccessRequestGain {
-  /** `administration`, `application`, `provisioned_account`, `role`, `permission` or `resource_permission`. */
+  /**
+   * `administration`, `exemption` (from an access policy), `application`, `provisioned_account`, `role`,
+   * `permission` or `resource_permission`.
+   */
   kind: string;
-  /** The name of the application, the role or the permission. */
+  /** The name of the access policy, the application, the role or the permission. */
   name?: string;
   /** Where a role applies: `*`, a type or a resource. */
   on?: string;
@@ -382,8 +407,8 @@ export interface AccessReview {
   /** Once it is closed: the SHA-256 of its CSV file in hexadecimal, as in the event `access-review.close`. */
   sha256?: string;
   /**
-   * `listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or before all items were
-   * listed.
+   * `listing` (its items), `open`, `closing`, `closed`, or `canceled`: by a restore, or because not all items
+   * could be listed.
    */
   state: string;
   /** What happens to open group memberships then: `keep` or `remove`. */
@@ -416,12 +441,22 @@ export interface AccessReviewGrant {
   id: string;
   /** Its name. */
   name: string;
-  /** `group`, `role`, `application` for an entry of `access.users`, or `operator`. */
+  /**
+   * `group`, `role`, `application` for an entry of `access.users`, `operator`, or `everyone` for an application
+   * that admits all users.
+   */
   type: string;
 }
 
-/** One direct grant, as it was when the review started. Only the names of users and service accounts are current. */
+/**
+ * One direct grant, as it was when the review listed it. Only the names of users and service accounts are
+ * current.
+ */
 export interface AccessReviewItem {
+  /** Only for a grant that the review found when it closed. */
+  added_at_close?: boolean;
+  /** With `iam:audit:read`, once the review is closed: what the holder had then, by any grant. */
+  at_close?: AccessAtClose;
   /** Whether the caller can decide it now. */
   can_decide: boolean;
   /** The reviewer's comment. */
@@ -449,6 +484,8 @@ export interface AccessReviewItem {
   holder: AccessParty;
   /** Its ID within the review. */
   id: string;
+  /** `self`, only if the reviewer and the holder may be one person: one of them has set a credential of the other. */
+  independence?: string;
   /** When the user had last signed in (RFC 3339). */
   last_sign_in_at?: string;
   /** For a user: `on`, `optional` (the password alone also signs in) or `none`. */
@@ -525,11 +562,14 @@ export interface AccessReviewPath {
 export interface AccessReviewProgress {
   /** Those that a reviewer has confirmed. */
   kept: number;
-  /** Those that were open when the review ended. */
+  /** Those that were open when the review ended, or were added then. */
   not_reviewed: number;
   /** Those that await a decision. */
   open: number;
-  /** Those that a directory or an identity provider must still remove. */
+  /**
+   * Those that a directory, an identity provider or a configuration must still remove, or whose provisioned
+   * account was active at the close.
+   */
   removal_pending: number;
   /** Those whose grant is gone. */
   removed: number;
@@ -543,7 +583,7 @@ export interface AccessStep {
   eligible?: boolean;
   /** Whether this is an application that allows all users. */
   everyone: boolean;
-  /** For the user's own membership in a group: when it ends (RFC 3339). */
+  /** For the user's own membership in a group, or a role that expires: when it ends (RFC 3339). */
   expires_at?: string;
   /** When it was granted (RFC 3339). Missing if that is unknown. */
   granted_at?: string;
@@ -553,7 +593,7 @@ export interface AccessStep {
   id?: string;
   /** Its name. Missing for a group or role that the caller may not read. */
   name?: string;
-  /** `group`, `role` or `application`. For administrators also `root` or `operator`. */
+  /** `group`, `role` or `application`. For administrators also `root`, `operator` or `scim_client`. */
   type: string;
 }
 
@@ -578,7 +618,7 @@ export interface Account {
   root?: string;
   /** The name that works in URLs in place of the ID, if an operator has set one. */
   slug?: string;
-  /** `open` or `closed`. */
+  /** `open`, `suspended` or `closed`. */
   state: string;
 }
 
@@ -1053,6 +1093,14 @@ export interface Changed {
   changed: boolean;
 }
 
+/** What a request has done to the accounts of a tenant creation token. */
+export interface ChangedAccounts {
+  /** How many accounts it has changed. */
+  changed: number;
+  /** How many are left for a further request, including those that are being restored. */
+  remaining: number;
+}
+
 /** The state of the cluster after a membership change. */
 export interface ChangedMembership {
   /** `false` if it was already so, and nothing changed. */
@@ -1161,6 +1209,8 @@ export interface Client {
   recipe?: string;
   /** A refresh token expires if it is not used for this many seconds. */
   refresh_idle_seconds?: number;
+  /** Whether a session ends when its user loses any group or role that its claims have named. */
+  revoke_on_lost_claims?: boolean;
   /** SAML 2.0, for an application that signs its users in that way. */
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
@@ -1406,6 +1456,11 @@ export interface ClientPatch {
   require_pushed_authorization_requests?: boolean;
   /** The resource indicators (RFC 8707) of the APIs that this client represents. It can introspect tokens for them. */
   resources?: string[] | null;
+  /**
+   * Whether a session ends, with a logout token, when its user loses any group or role that its claims have named.
+   * If not, only the end of a membership with an end date does that. Default: `false`.
+   */
+  revoke_on_lost_claims?: boolean | null;
   /**
    * SAML 2.0, for an application that signs its users in that way. It requires `access`. Removing it deletes the
    * SAML keys.
@@ -2256,6 +2311,12 @@ export interface GroupRequests {
   eligible: EligibleUsers;
   /** The longest membership, in seconds: from 5 minutes to a year, or to 24 hours without approval. */
   max_duration_s: number;
+  /**
+   * Only without approval. Whether an activation ends the user's sessions without MFA, and requires an
+   * administrator's confirmation of a factor that was set up with only a password. If it is absent, it keeps its
+   * value, at first `false`.
+   */
+  strict_mfa?: boolean | null;
 }
 
 /** The names in the claim `groups`: those of the user's roles, or of the user's groups. */
@@ -2331,10 +2392,14 @@ export interface IdentityProvider {
   enabled: boolean;
   /** For SAML: whether our metadata offers an encryption key. */
   encrypt?: boolean;
+  /** With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet. */
+  enforce_for_domains: boolean;
   /** For SAML: the provider's entity ID. */
   entity_id?: string;
   /** Enforce SSO: whether its users can sign in only there. */
   exclusive: boolean;
+  /** With `exclusive`: the email addresses of users who may sign in in any way. */
+  exempt_emails: string[];
   /** The groups whose memberships follow a claim. */
   groups?: IdentityProviderGroups;
   /** For LDAP: the DN below which groups are. Missing if no groups are synced. */
@@ -2476,10 +2541,18 @@ export interface IdentityProviderSettings {
   enabled?: boolean | null;
   /** For SAML: whether our metadata offers an encryption key. Default: `false`. */
   encrypt?: boolean | null;
+  /**
+   * With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet. Their
+   * first sign-in there links them, unless they are administrators or `link` is `never`. Not for GitHub, Apple and
+   * LDAP. A configuration that omits it keeps it. Default: `false`.
+   */
+  enforce_for_domains?: boolean | null;
   /** For SAML: the provider's entity ID. It cannot change. */
   entity_id?: string | null;
   /** Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`. */
   exclusive?: boolean | null;
+  /** With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP. */
+  exempt_emails?: string[] | null;
   /** The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`. */
   groups?: IdentityProviderGroups | null;
   /** For LDAP: the DN below which groups are. Without it, no groups are synced. */
@@ -3056,8 +3129,10 @@ export interface ListedAccount {
   owner: string;
   /** The name that works in URLs in place of the ID. */
   slug?: string | null;
-  /** `open` or `closed`. */
+  /** `open`, `suspended` or `closed`. */
   state: string;
+  /** The ID of the tenant creation token that has created it, if that is known. */
+  tenant_token?: string;
 }
 
 /** A page of a list. */
@@ -3574,6 +3649,11 @@ export interface NewClient {
   require_pushed_authorization_requests?: boolean | null;
   /** The resource indicators (RFC 8707) of the APIs that this client represents. It can introspect tokens for them. */
   resources?: string[];
+  /**
+   * Whether a session ends, with a logout token, when its user loses any group or role that its claims have named.
+   * If not, only the end of a membership with an end date does that. Default: `false`.
+   */
+  revoke_on_lost_claims?: boolean | null;
   /** SAML 2.0, for an application that signs its users in that way. It requires `access`. */
   saml?: ClientSamlSettings | null;
   /**
@@ -3650,6 +3730,8 @@ export interface NewClientWithSecret {
   recipe?: string;
   /** A refresh token expires if it is not used for this many seconds. */
   refresh_idle_seconds?: number;
+  /** Whether a session ends when its user loses any group or role that its claims have named. */
+  revoke_on_lost_claims?: boolean;
   /** SAML 2.0, for an application that signs its users in that way. */
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
@@ -3885,10 +3967,18 @@ export interface NewIdentityProvider {
   enabled?: boolean | null;
   /** For SAML: whether our metadata offers an encryption key. Default: `false`. */
   encrypt?: boolean | null;
+  /**
+   * With `exclusive`: whether it also binds the users with an address in `domains` who are not linked yet. Their
+   * first sign-in there links them, unless they are administrators or `link` is `never`. Not for GitHub, Apple and
+   * LDAP. A configuration that omits it keeps it. Default: `false`.
+   */
+  enforce_for_domains?: boolean | null;
   /** For SAML: the provider's entity ID. It cannot change. */
   entity_id?: string | null;
   /** Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`. */
   exclusive?: boolean | null;
+  /** With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP. */
+  exempt_emails?: string[] | null;
   /** The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`. */
   groups?: IdentityProviderGroups | null;
   /** For LDAP: the DN below which groups are. Without it, no groups are synced. */
@@ -4205,6 +4295,8 @@ export interface NewSupportAddress {
 export interface NewTenantToken {
   /** Seconds until the token expires: up to 366 days, by default 90 days. */
   expires_in_s?: number | null;
+  /** The quota: how many accounts it can create in all. By default, there is none. */
+  max_accounts?: number | null;
   /** Its name in lists and in the audit log. */
   name: string;
 }
@@ -4734,6 +4826,18 @@ export interface PasswordsRule {
    * ones, and `/iam/v1` none. The hosted pages require 15 characters, or 8 if MFA is always required for everyone.
    */
   own?: PasswordPolicy;
+}
+
+/** A shorter retention that deletes nothing yet. To cancel it, set `retention` to the value of `in_force`. */
+export interface PendingRetention {
+  /** When it was announced to the administrators (RFC 3339). */
+  announced_at: string;
+  /** Whether a holder of `*` has set or confirmed it. */
+  confirmed: boolean;
+  /** From when it applies, if it is confirmed (RFC 3339). */
+  due_at: string;
+  /** The retention that applies meanwhile. */
+  in_force: RetentionRule;
 }
 
 /** What waits for an administrator, in all accounts. */
@@ -5877,6 +5981,8 @@ export interface Settings {
   passkeys_enable_mfa: boolean;
   /** The password policy for new passwords. */
   passwords: PasswordsRule;
+  /** Only while a shorter `retention` does not apply yet. */
+  pending_retention?: PendingRetention;
   /** Self-registration, with `POST /v1/accounts/{account}/register` or on the hosted pages. */
   registration: RegistrationRule;
   /** The email domains that may register: at most 100. Empty allows all. */
@@ -5885,7 +5991,7 @@ export interface Settings {
   registration_needs_approval: boolean;
   /** For how many days a remembered device skips MFA: 0 (disabled) to 90. */
   remember_days: number;
-  /** The retention of the audit log. */
+  /** The retention of the audit log, as it was last set. */
   retention: RetentionRule;
   /**
    * Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
@@ -5943,6 +6049,8 @@ export interface SettingsPatch {
   alerts?: AlertsPatch | null;
   /** Must be `true` to require MFA for everyone, because the older APIs do not support it. */
   confirm?: boolean;
+  /** Confirms the shorter `retention` in this request, which somebody else has set. It requires `*`. */
+  confirm_retention?: boolean;
   /**
    * Whether the username and email address of a deleted user are kept for the retention period of the audit log.
    * Disabling it erases those that were kept.
@@ -5972,7 +6080,10 @@ export interface SettingsPatch {
   registration_needs_approval?: boolean | null;
   /** For how many days a remembered device skips MFA: 0 (disabled) to 90. */
   remember_days?: number | null;
-  /** The retention of the audit log. */
+  /**
+   * The retention of the audit log. A shorter one is announced to the administrators, and applies 7 days later if
+   * a holder of `*` has set or confirmed it.
+   */
   retention?: RetentionRule | null;
   /**
    * Whether administrative rights that a user grants revoke the credentials that a lesser administrator has set.
@@ -6435,6 +6546,8 @@ export interface SupportAddress {
 
 /** A tenant creation token, without its secret. */
 export interface TenantToken {
+  /** How many accounts count against the quota. Closed ones do too. */
+  accounts_created: number;
   /** When it was created (RFC 3339). */
   created_at: string;
   /** The ID of the operator who created it in the console. It is revoked when that user loses the rights. */
@@ -6443,10 +6556,18 @@ export interface TenantToken {
   expires_at: string;
   /** The token's ID, by which it is revoked. */
   id: string;
+  /** The quota: how many accounts it can create in all. `null` if there is none. */
+  max_accounts?: number | null;
   /** Its name in lists and in the audit log. */
   name: string;
   /** `active` or `expired`. */
   state: string;
+}
+
+/** Fields that are left out stay as they are. */
+export interface TenantTokenPatch {
+  /** The quota: how many accounts it can create in all. `null` removes it. */
+  max_accounts?: number | null;
 }
 
 /** The tenant creation tokens of the cluster. */
@@ -6694,6 +6815,8 @@ export interface UserWithAccess {
   last_used_at?: string;
   /** Each way in which the user has the access, the shortest first. The access ends only when all of them are gone. */
   paths: AccessPath[];
+  /** Only with `machines=true`, if `user` describes no user: `service_account` or `scim_client`. */
+  principal_type?: string;
   /** Only if the paths are too many for a response: then one is listed. The CSV file has all. */
   truncated?: boolean;
   /** Who it is, with status, MFA and last sign-in. */
@@ -6857,6 +6980,10 @@ export interface ExportAccessRequestsQuery {
   group?: string;
   /** Only requests of this user: an ID, a username, an email address, or `me`. */
   user?: string;
+  /** Only requests that were sent from this time on (RFC 3339). */
+  since?: string;
+  /** Only requests that were sent before this time (RFC 3339). */
+  until?: string;
   /** `true`: only requests that you may decide now. */
   decidable?: boolean;
 }
@@ -6868,6 +6995,10 @@ export interface ListAccessRequestsQuery {
   group?: string;
   /** Only requests of this user: an ID, a username, an email address, or `me`. */
   user?: string;
+  /** Only requests that were sent from this time on (RFC 3339). */
+  since?: string;
+  /** Only requests that were sent before this time (RFC 3339). */
+  until?: string;
   /** `true`: only requests that you may decide now. */
   decidable?: boolean;
   /**
@@ -7282,6 +7413,11 @@ export interface ExportAdministratorsQuery {
   attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ExportClientUsersQuery {
@@ -7309,6 +7445,11 @@ export interface ExportClientUsersQuery {
   attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ExportGroupUsersQuery {
@@ -7336,6 +7477,11 @@ export interface ExportGroupUsersQuery {
   attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ExportRoleUsersQuery {
@@ -7363,6 +7509,11 @@ export interface ExportRoleUsersQuery {
   attribute_columns?: string;
   /** For an application: only users without a known sign-in to it in so many days. */
   unused_days?: number;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ExportUserAccessQuery {
@@ -7400,6 +7551,11 @@ export interface ListAdministratorsQuery {
   limit?: number;
   /** `next` from the previous page. */
   cursor?: string;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ListClientUsersQuery {
@@ -7433,6 +7589,11 @@ export interface ListClientUsersQuery {
   limit?: number;
   /** `next` from the previous page. */
   cursor?: string;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ListGroupUsersQuery {
@@ -7466,6 +7627,11 @@ export interface ListGroupUsersQuery {
   limit?: number;
   /** `next` from the previous page. */
   cursor?: string;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ListRoleUsersQuery {
@@ -7499,6 +7665,11 @@ export interface ListRoleUsersQuery {
   limit?: number;
   /** `next` from the previous page. */
   cursor?: string;
+  /**
+   * For administrators, without a filter: `true` also lists service accounts and SCIM clients. That requires
+   * `iam:service-accounts:read` and `iam:settings:read`, and adds the column `principal_type` to a CSV file.
+   */
+  machines?: boolean;
 }
 
 export interface ListMailsQuery {
@@ -7625,6 +7796,14 @@ export interface ExportSignInFailuresQuery {
   format: "csv";
 }
 
+export interface RemoveFactorQuery {
+  /**
+   * Also signs the user out everywhere but in the caller's own session. That includes applications and their
+   * offline refresh tokens. For another user, it requires `iam:sessions:end`. Default: `false`.
+   */
+  sign_out?: boolean;
+}
+
 export interface ListRoleMembersQuery {
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
@@ -7651,6 +7830,17 @@ export interface ExportOffboardingQuery {
   strict?: boolean;
 }
 
+export interface ExportOffboardingsQuery {
+  format: "csv";
+  /**
+   * Lists all users who were disabled or deleted from this time on (RFC 3339), also if their offboarding is
+   * complete.
+   */
+  since?: string;
+  /** The same for those before this time (RFC 3339). */
+  until?: string;
+}
+
 export interface GetOffboardingQuery {
   /**
    * `true`: `complete` also waits for the applications that were never opened. With the setting
@@ -7660,10 +7850,17 @@ export interface GetOffboardingQuery {
 }
 
 export interface ListOffboardingsQuery {
-  /** The page size: 1 to 200, by default 50. */
+  /** The page size: 1 to 200, by default 50. With a period, a page can be short or empty and still have a `next`. */
   limit?: number;
   /** `next` from the previous page. */
   cursor?: string;
+  /**
+   * Lists all users who were disabled or deleted from this time on (RFC 3339), also if their offboarding is
+   * complete.
+   */
+  since?: string;
+  /** The same for those before this time (RFC 3339). */
+  until?: string;
 }
 
 export interface ExportOrphanedAccountsQuery {
