@@ -24,7 +24,7 @@ export VENV=$venv WORK=$work PORT=12000 PYTHONDONTWRITEBYTECODE=1
 export CONCLAVE_RATE_LIMIT_{LOGIN,REFRESH,SERVICE,REGISTER,API}=off CONCLAVE_OUTBOUND_ALLOW=127.0.0.1
 export CONCLAVE_ARGON2_MEMORY_KIB=7168 CONCLAVE_ARGON2_ITERATIONS=1
 
-# run_tests bench|clients mails|walk TEST...: the first argument chooses the module `cluster`, the second the Python
+# run_tests bench|clients PACKAGES TEST...: the first argument chooses the module `cluster`, the second the Python
 # packages. The nodes of `bench` can be killed, and those of `clients` are behind TLS.
 run_tests() {
   install_python_packages -r "$here/scripts/clients/requirements-$2.txt"
@@ -35,7 +35,6 @@ run_tests() {
 part_requests() { run_tests bench mails test_requests; }
 part_reviews() { run_tests bench mails test_reviews; }
 part_expiry() { run_tests bench mails test_expiry; }
-part_stories() { run_tests clients walk test_stories; }
 part_distance() { run_tests bench mails test_distance; }
 
 part_kubernetes() {
@@ -53,6 +52,12 @@ part_chromium() {
     printf 'member: uid=%s,ou=people,dc=example,dc=com\n' staff{1..50}
   } | load_slapd "$work"
   run_tests clients walk test_pages
+}
+
+part_stories() {
+  mkdir "$work/stories"
+  person kim change-me | load_slapd "$work/stories"
+  run_tests clients stories test_stories
 }
 
 part_quick() { run_tests bench mails test_requests.Decisions test_reviews.SmallReview test_expiry.Days; }
