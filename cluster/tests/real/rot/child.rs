@@ -37,6 +37,8 @@ pub(super) fn say(line: &str) {
 fn config(data: &Path) -> Config {
     let any = SocketAddr::from(([127, 0, 0, 1], 0));
     let mut config = Config::new(data, any, "http://node", Arc::new(TestKeys::new(&[1])));
+    // All tries are copies of one node. One must not find another at the address that their folder has stored.
+    config.peer_addr = Some("127.0.0.1:1".to_owned());
     config.snapshot_every = 50;
     config.log_kept = 5;
     // A single node waits for no other, so short timeouts are enough.
