@@ -348,6 +348,6 @@ async fn the_sign_in_form_needs_a_quorum_if_the_account_forwards_passwords() {
     })
     .await;
 
-    let reply = setup.run_alone(form.into_future()).await;
-    assert!(reply.is_none_or(|reply| reply.status == 503));
+    let status = setup.run_alone(form.into_future()).await.map(|reply| reply.status);
+    assert!(matches!(status, None | Some(503)), "{status:?}");
 }

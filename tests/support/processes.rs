@@ -4,7 +4,7 @@ use std::fs::{self, OpenOptions};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -171,9 +171,16 @@ async fn ended(child: &mut Child) -> ExitStatus {
     eventually("the process ends", async || child.try_wait().unwrap()).await
 }
 
-/// Not by the program `kill`, which minimal systems lack.
+/// Not by the program `kill`, which minimal systems lack. `STOP` returns once the child has stopped.
 pub fn send_signal(pid: u32, signal: Signal) {
-    kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
+    let pid = Pid::from_raw(pid.try_into().unwrap()).unwrap();
+    kill_process(pid, signal).unwrap();
+
+    // One thread gets the signal. Until the kernel runs that one, the others still respond to requests.
+    if signal == Signal::STOP {
+        let options = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        waitid(WaitId::Pid(pid), options).unwrap();
+    }
 }
 
 /// The program with no variable of ours in its environment.
