@@ -190,7 +190,7 @@ impl Node {
             ldap::Listeners::bind(config, &app, ldap_tls, sources.tls.clone(), server.connections()).await?;
         let (told, fatal) = watch::channel(None);
         let senders = Senders::start(&app);
-        let backup = ContinuousBackup::start(&app, config.backup_target.clone());
+        let backup = ContinuousBackup::start(&app, config.backup_target.clone(), &config.data_dir);
         let mut jobs = jobs::start(&app, config.backup.clone(), config.read_lease);
         jobs.spawn(reload::remind(sources.tls.clone()));
         jobs.spawn(watch_over(app, sources.cluster.clone(), admin, founds, told));

@@ -39,7 +39,7 @@ LATER = {"conclave_backup_age_seconds", "conclave_history_lost_files", "conclave
 CLUSTER_ONLY = {"conclave_member_round_trip_seconds", "conclave_raft_zone_tolerance", "conclave_zone_info"}
 # Only a cluster with a backup target has these.
 TARGET_ONLY = {"conclave_backup_unstored_age_seconds", "conclave_backup_target_failing", "conclave_backup_target_bytes_total",
-               "conclave_backup_target_failures_total", "conclave_backup_target_gaps_total"}
+               "conclave_backup_target_failures_total", "conclave_backup_target_gaps_total", "conclave_backup_restorable"}
 METRICS = LATER | CLUSTER_ONLY | TARGET_ONLY | {
     name + suffix for name, kind in re.findall(r"^# TYPE (\S+) (\S+)$", TEXT, re.M) for suffix in SUFFIXES[kind]
 }

@@ -416,6 +416,11 @@ impl Page<'_> {
             "Whether the continuous backup reports an error",
             u64::from(status.last_error.is_some()),
         )?;
+        self.gauge(
+            "conclave_backup_restorable",
+            "Whether this node's last check found that it could restore the newest point",
+            u64::from(status.is_restorable()),
+        )?;
 
         let counters = status.counters;
         self.counter("conclave_backup_target_segments", "Log segments stored", counters.segments)?;

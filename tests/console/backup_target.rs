@@ -49,11 +49,13 @@ async fn an_outage_of_the_target_shows_with_its_cause_until_it_ends() {
 
     let working = wait_for_target(&own, &operator, |target| target["health"] == "ok").await;
     assert!(working["last_full_backup"]["size_bytes"].as_u64() > Some(0), "{working}");
-    let page = visitor.send("GET", BACKUPS, &[]).await.says("would be lost now").says("Restorable");
+    let page =
+        visitor.send("GET", BACKUPS, &[]).await.says("would be lost now").says("Restorable").says("Passed");
     page.says("Z</code> to <code>")
         .says(&format!("conclave backup verify {}", link.display()))
         .says(&format!("conclave backup restore {}", link.display()));
     visitor.send("GET", "/console/cluster", &[]).await.says("Continuous backup");
+    assert!(read_metric(&own, "conclave_backup_restorable").await > 0.0);
     assert!(read_metric(&own, "conclave_backup_target_bytes_total").await > 0.0);
 
     replace_link(&link, &file);

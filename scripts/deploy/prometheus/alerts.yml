@@ -202,6 +202,22 @@ groups:
           summary: Uploads to the backup target, or deletions from it, keep failing
           runbook: docs/operate/monitoring.md#backup-target-fails
 
+      - alert: ConclaveBackupNotRestorable
+        expr: min by (job, instance) (conclave_backup_restorable{job="conclave"}) == 0
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} could not restore the cluster from its backup target"
+          runbook: docs/operate/monitoring.md#backup-cannot-be-restored
+
+      - alert: ConclaveKeyCopyUnconfirmed
+        expr: max by (job) (conclave_key_copy_confirmed{job="conclave"}) == 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: Nobody has confirmed an off-site copy of the key that encrypts the backups
+          runbook: docs/operate/monitoring.md#key-copy-unconfirmed
+
       - alert: ConclaveBackupGap
         expr: sum by (job) (increase(conclave_backup_target_gaps_total{job="conclave"}[1h])) > 0
         for: 1m

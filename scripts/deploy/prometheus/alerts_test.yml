@@ -36,6 +36,8 @@ tests:
       # This node has no news from the leader.
       - {series: 'conclave_backup_unstored_age_seconds{job="conclave", instance="b"}', values: '0+15x300'}
       - {series: 'conclave_backup_target_failing{job="conclave", instance="a"}', values: '0x300'}
+      - {series: 'conclave_backup_restorable{job="conclave", instance="a"}', values: '1x230 0x69'}
+      - {series: 'conclave_key_copy_confirmed{job="conclave", instance="a"}', values: '1x300'}
       - {series: 'conclave_backup_target_gaps_total{job="conclave", instance="a"}', values: '1x300'}
       - {series: 'conclave_hash_pool_refused_total{job="conclave", instance="a"}', values: '7x300'}
       - {series: 'http_requests_total{job="conclave", instance="a", status="200"}', values: '0+1000x300'}
@@ -208,6 +210,8 @@ tests:
       - {series: 'conclave_backup_age_seconds{job="conclave", instance="b"}', values: '1e5+15x300'}
       - {series: 'conclave_backup_unstored_age_seconds{job="conclave", instance="b"}', values: '0+15x300'}
       - {series: 'conclave_backup_target_failing{job="conclave", instance="b"}', values: '1x300'}
+      - {series: 'conclave_backup_restorable{job="conclave", instance="b"}', values: '0x300'}
+      - {series: 'conclave_key_copy_confirmed{job="conclave", instance="b"}', values: '0x300'}
       - {series: 'conclave_backup_target_gaps_total{job="conclave", instance="b"}', values: '0x200 1x99'}
       - {series: 'conclave_hash_pool_refused_total{job="conclave", instance="b"}', values: '0+1x300'}
       - {series: 'http_requests_total{job="conclave", instance="b", status="200"}', values: '0+1000x300'}
@@ -234,6 +238,8 @@ tests:
           - {labels: '{alertname="ConclaveAuditLost"}', value: 1}
           - {labels: '{alertname="ConclaveBackupGap"}', value: 1}
           - {labels: '{alertname="ConclaveBackupLags"}', value: 1}
+          - {labels: '{alertname="ConclaveBackupNotRestorable"}', value: 1}
+          - {labels: '{alertname="ConclaveKeyCopyUnconfirmed"}', value: 1}
           - {labels: '{alertname="ConclaveBackupOld"}', value: 1}
           - {labels: '{alertname="ConclaveBackupTargetFails"}', value: 1}
           - {labels: '{alertname="ConclaveCertificateExpires"}', value: 1}

@@ -15,7 +15,7 @@ pub(super) fn operations() -> Vec<Operation> {
     vec![
         route!(GET "/v1/cluster/backup-target" => show)
             .local("getBackupStatus", "Shows the status of the continuous backup")
-            .about("Shows what the leader last reported, without reading the target. Works without a leader too."),
+            .about("Shows what the leader last reported, and the last restore check, without reading the target. Works without a leader too."),
     ]
 }
 
@@ -48,6 +48,20 @@ struct BackupTargetView {
     last_gap: Option<BackupGapView>,
     /// The cause of the current failure, for people. `null` once the target works again.
     error: Option<String>,
+    /// This node's last attempt to plan a restore from its own settings, and to read from the target. `null` before the first.
+    restore_check: Option<RestoreCheckView>,
+}
+
+/// Whether a restore would work.
+#[derive(Serialize, ToSchema)]
+#[schema(as = RestoreCheck)]
+struct RestoreCheckView {
+    /// When this node checked (RFC 3339).
+    checked_at: Rfc3339,
+    /// Whether this node could restore all that the leader had stored.
+    restorable: bool,
+    /// What this node or another one has found, and what to do, for people.
+    problem: Option<String>,
 }
 
 /// A point that can be restored.
@@ -90,8 +104,14 @@ impl From<TargetStatus> for BackupTargetView {
             Health::Bad => "fail",
         };
         let view_of = |point: Point| BackupPointView { revision: point.revision, at: point.at.into() };
+        let restore_check = status.checks.own.as_ref().map(|check| RestoreCheckView {
+            checked_at: check.at.into(),
+            restorable: status.is_restorable(),
+            problem: status.checks.describe_problem(),
+        });
 
         Self {
+            restore_check,
             location: status.target,
             health,
             unstored_age_ms: u64::try_from(status.unstored_age.as_millis()).unwrap_or(u64::MAX),

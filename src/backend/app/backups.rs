@@ -11,6 +11,7 @@
 //!   majority stores its files before the account exists: then they are as safe as the files of any other account.
 
 pub mod aside;
+pub mod foreign_secret;
 mod incoming;
 mod preview;
 mod schedule;

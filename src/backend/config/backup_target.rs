@@ -4,7 +4,8 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use hyper::Uri;
@@ -44,6 +45,9 @@ pub struct S3Location {
     pub(crate) is_virtual_host: bool,
     pub(crate) region: String,
     pub(crate) ca_file: Option<PathBuf>,
+    /// The value of `x-amz-server-side-encryption`.
+    pub(crate) encryption: Option<&'static str>,
+    pub(crate) kms_key_id: Option<String>,
     /// An error counts only when the bucket is opened: commands share a node's configuration file, but not its environment.
     pub(crate) credentials: Result<S3Credentials, String>,
 }
@@ -64,6 +68,9 @@ pub struct BackupSettings {
     pub(super) endpoint: Option<String>,
     pub(super) region: Option<String>,
     pub(super) ca_file: Option<PathBuf>,
+    pub(super) is_virtual_host: Option<bool>,
+    pub(super) encryption: Option<&'static str>,
+    pub(super) kms_key_id: Option<String>,
     pub(super) access_key_id: Option<Secret<String>>,
     pub(super) secret_access_key: Option<Secret<String>>,
     pub(super) credentials_file: Option<PathBuf>,
@@ -76,6 +83,36 @@ pub struct BackupSettings {
 /// The environment variables that begin with `AWS_`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AwsVariables(BTreeMap<String, Secret<String>>);
+
+impl BackupTarget {
+    /// Rejects a directory that would be lost together with the data directory. Blocks.
+    pub fn check_outside(&self, data_dir: &Path) -> Result<(), String> {
+        let BackupLocation::Directory(directory) = &self.location else { return Ok(()) };
+        let (Some((target, target_device)), Some((data, data_device))) =
+            (resolve(directory), resolve(data_dir))
+        else {
+            return Ok(());
+        };
+
+        // Another file system may be mounted below the data directory.
+        if !target.starts_with(&data) || target_device != data_device {
+            return Ok(());
+        }
+        Err(format!(
+            "{} is inside the data directory, and would be lost with it: set backup_target to a bucket, or to a directory \
+             on another machine",
+            directory.display()
+        ))
+    }
+}
+
+/// A path without links, and its device. It need not exist yet.
+fn resolve(path: &Path) -> Option<(PathBuf, u64)> {
+    let path = std::path::absolute(path).ok()?;
+    let existing = path.ancestors().find(|ancestor| ancestor.exists())?;
+    let rest = path.strip_prefix(existing).ok()?;
+    Some((existing.canonicalize().ok()?.join(rest), existing.metadata().ok()?.dev()))
+}
 
 impl BackupSettings {
     /// Errors do not quote the location, into which people paste credentials.
@@ -112,18 +149,32 @@ impl BackupSettings {
 
         // Amazon's wildcard certificate does not cover a bucket with a dot.
         let is_label = bucket.chars().all(|c| matches!(c, 'a'..='z' | '0'..='9' | '-'));
-        let is_virtual_host = endpoint.is_none() && is_label;
+        // Its FIPS endpoints serve no other style.
+        let is_virtual_by_default = endpoint.as_deref().map_or(is_label, |url| url.contains("://s3-fips."));
+        let is_virtual_host = self.is_virtual_host.unwrap_or(is_virtual_by_default);
         let endpoint = endpoint.unwrap_or_else(|| aws_endpoint("s3", &region));
 
         Ok(BackupLocation::Bucket(Box::new(S3Location {
             credentials: self.select_credentials(&endpoint, &region),
             ca_file: self.ca_file.clone().or_else(|| self.aws.find("AWS_CA_BUNDLE")),
+            encryption: self.select_encryption()?,
+            kms_key_id: self.kms_key_id.clone(),
             bucket,
             prefix,
             endpoint,
             is_virtual_host,
             region,
         })))
+    }
+
+    fn select_encryption(&self) -> Result<Option<&'static str>, String> {
+        match (self.encryption, &self.kms_key_id) {
+            (Some("AES256"), Some(_)) => {
+                Err("backup_s3_kms_key_id requires that backup_s3_encryption is aws:kms".to_owned())
+            }
+            (None, Some(_)) => Ok(Some("aws:kms")),
+            (encryption, _) => Ok(encryption),
+        }
     }
 
     fn select_credentials(&self, endpoint: &str, region: &str) -> Result<S3Credentials, String> {
@@ -241,6 +292,32 @@ pub(super) fn parse_region(text: &str) -> Result<String, String> {
     Err("is not the code of a region, like eu-west-1".to_owned())
 }
 
+/// Also accepts the names that Amazon's console shows.
+pub(super) fn parse_encryption(text: &str) -> Result<&'static str, String> {
+    match text.to_ascii_lowercase().as_str() {
+        "aes256" | "sse-s3" => Ok("AES256"),
+        "aws:kms" | "sse-kms" => Ok("aws:kms"),
+        "aws:kms:dsse" | "dsse-kms" => Ok("aws:kms:dsse"),
+        _ => Err("is not AES256, aws:kms or aws:kms:dsse".to_owned()),
+    }
+}
+
+pub(super) fn parse_kms_key_id(text: &str) -> Result<String, String> {
+    if text.len() <= 2_048 && text.chars().all(|c| c.is_ascii_graphic()) {
+        return Ok(text.to_owned());
+    }
+    Err("is not the ID, alias or ARN of a KMS key".to_owned())
+}
+
+/// Whether the bucket is part of the host name.
+pub(super) fn parse_url_style(text: &str) -> Result<bool, String> {
+    match text.to_ascii_lowercase().as_str() {
+        "virtual" | "virtual-hosted" => Ok(true),
+        "path" => Ok(false),
+        _ => Err("is not path or virtual".to_owned()),
+    }
+}
+
 /// Splits the URL of a bucket into its endpoint and `BUCKET/PREFIX`.
 fn split_url(scheme: &str, rest: &str) -> Result<(String, String), String> {
     let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
@@ -250,10 +327,14 @@ fn split_url(scheme: &str, rest: &str) -> Result<(String, String), String> {
     }
 
     let path = decode_path(path)?;
-    let (endpoint, path) = match host.rsplit_once(".s3.").filter(|_| strip_aws_domain(&host).is_some()) {
-        Some((bucket, domain)) => (format!("{scheme}://s3.{domain}"), format!("{bucket}/{path}")),
-        None => (format!("{scheme}://{host}"), path),
-    };
+    let service = [".s3.", ".s3-fips."].iter().find_map(|service| host.rfind(service));
+    let (endpoint, path) =
+        match service.filter(|_| strip_aws_domain(&host).is_some()).map(|at| host.split_at(at)) {
+            Some((bucket, domain)) => {
+                (format!("{scheme}://{}", domain.trim_start_matches('.')), format!("{bucket}/{path}"))
+            }
+            None => (format!("{scheme}://{host}"), path),
+        };
     Ok((parse_endpoint(&endpoint).map_err(|_| NOT_A_BUCKET.to_owned())?, path))
 }
 
@@ -338,6 +419,41 @@ mod tests {
         }
         assert!(bucket(&[], "s3://acme").is_virtual_host);
         assert!(!bucket(&[], "s3://acme.example").is_virtual_host);
+    }
+
+    #[test]
+    fn the_url_style_is_chosen_or_follows_from_the_endpoint() {
+        let endpoint = ("CONCLAVE_BACKUP_S3_ENDPOINT", "s3.example");
+        assert!(!bucket(&[endpoint], "s3://acme").is_virtual_host);
+        assert!(
+            bucket(&[endpoint, ("CONCLAVE_BACKUP_S3_URL_STYLE", "Virtual")], "s3://acme").is_virtual_host
+        );
+        assert!(!bucket(&[("CONCLAVE_BACKUP_S3_URL_STYLE", "path")], "s3://acme").is_virtual_host);
+
+        let fips = bucket(&[], "https://acme.s3-fips.us-east-2.amazonaws.com/id");
+        assert_eq!([fips.endpoint, fips.region], ["https://s3-fips.us-east-2.amazonaws.com", "us-east-2"]);
+        assert!(fips.is_virtual_host && fips.bucket == "acme");
+    }
+
+    #[test]
+    fn a_kms_key_requires_kms_encryption() {
+        let s3 = ("CONCLAVE_BACKUP_S3_ENCRYPTION", "SSE-S3");
+        assert_eq!(bucket(&[s3], "s3://acme").encryption, Some("AES256"));
+        let both = load(&[s3, ("CONCLAVE_BACKUP_S3_KMS_KEY_ID", "alias/a")]);
+        assert!(both.backup_target_at("s3://acme").unwrap_err().contains("aws:kms"));
+    }
+
+    #[test]
+    fn a_directory_inside_the_data_directory_is_found_through_links() {
+        let parent = tempfile::tempdir().unwrap();
+        let data = parent.path().join("data");
+        std::fs::create_dir(&data).unwrap();
+        std::os::unix::fs::symlink(&data, parent.path().join("link")).unwrap();
+
+        for (name, is_inside) in [("data", true), ("data/a/b", true), ("link/a", true), ("data-2", false)] {
+            let target = load(&[]).backup_target_at(parent.path().join(name).to_str().unwrap()).unwrap();
+            assert_eq!(target.check_outside(&data).is_err(), is_inside, "{name}");
+        }
     }
 
     #[test]

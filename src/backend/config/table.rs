@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 95] = [
+pub const SETTINGS: [Setting; 98] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -312,6 +312,17 @@ pub const SETTINGS: [Setting; 95] = [
         "",
         "PEM file with further CAs to trust for S3 and STS; default: AWS_CA_BUNDLE",
     ),
+    setting(
+        "backup_s3_url_style",
+        "",
+        "`virtual` puts the bucket into the host name, `path` into the path; default: `path` with a configured endpoint",
+    ),
+    setting(
+        "backup_s3_encryption",
+        "",
+        "server-side encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse",
+    ),
+    setting("backup_s3_kms_key_id", "", "KMS key for server-side encryption; default: that of the bucket"),
     setting("backup_s3_access_key_id", "", "access key ID for the bucket; default: AWS_ACCESS_KEY_ID"),
     secret("backup_s3_secret_access_key", "secret access key for the bucket; default: AWS_SECRET_ACCESS_KEY"),
     setting(

@@ -24,7 +24,7 @@ use crate::app::backups::storage::Storage;
 use crate::app::backups::target::{Catalog, Goal, History, Target, TargetError};
 use crate::auth::key_file::KeySource;
 use crate::clock::{Clock, SystemClock};
-use crate::config::Config;
+use crate::config::{BackupTarget, Config};
 use crate::domain::AccountId;
 use crate::terminal::note;
 
@@ -79,13 +79,14 @@ struct OpenTarget {
 }
 
 impl OpenTarget {
-    async fn open(config: &Config, location: Option<&Path>) -> Result<Self, Failure> {
-        let storage = open_storage(config, location)?;
+    /// With the ID of a history or cluster, the objects of other clusters do not matter.
+    async fn open(config: &Config, location: Option<&Path>, history: Option<&str>) -> Result<Self, Failure> {
+        let storage = open_storage(config, location)?.patient();
         let name = storage.to_string();
         let keys = Arc::new(KeyRing::given(KeySource::of(config))?);
-        let reader = Target::new(storage, Arc::<KeyRing>::clone(&keys));
+        let reader = Target::new(storage, Arc::clone(&keys));
 
-        let catalog = reader.read_catalog().await?;
+        let catalog = reader.read_catalog(history).await?;
         // Without a readable history, no command can continue.
         if catalog.histories.is_empty() && !catalog.damage.is_empty() {
             let causes: Vec<String> = catalog.damage.iter().map(ToString::to_string).collect();
@@ -93,6 +94,9 @@ impl OpenTarget {
         }
         for damage in &catalog.damage {
             note(&format!("warning: {damage}"));
+        }
+        for cluster in &catalog.ignored {
+            note(&format!("warning: cluster {cluster} has no readable history, and is ignored"));
         }
         Ok(Self { name, keys, reader, catalog })
     }
@@ -113,13 +117,17 @@ impl OpenTarget {
 
 /// Without a location, opens the target of the settings.
 fn open_storage(config: &Config, location: Option<&Path>) -> Result<Storage, Failure> {
-    let target = match location {
+    let target = select_target(config, location)?;
+    Ok(Storage::open(&target, config.outbound_proxy.as_ref())?.reporting_retries(progress::show_retries()))
+}
+
+fn select_target(config: &Config, location: Option<&Path>) -> Result<BackupTarget, Failure> {
+    match location {
         Some(location) => {
-            config.backup_target_at(location.to_str().ok_or("the target is not valid UTF-8")?)?
+            Ok(config.backup_target_at(location.to_str().ok_or("the target is not valid UTF-8")?)?)
         }
-        None => config.backup_target.clone().ok_or("specify a target, or set backup_target")?,
-    };
-    Ok(Storage::open(&target, config.outbound_proxy.as_ref())?)
+        None => Ok(config.backup_target.clone().ok_or("specify a target, or set backup_target")?),
+    }
 }
 
 fn is_url(location: &Path) -> bool {

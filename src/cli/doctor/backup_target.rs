@@ -1,4 +1,5 @@
-//! Checks how much a loss of all nodes would lose now. A cluster without a backup target gets no such check.
+//! Checks whether a restore would work, and how much a loss of all nodes would lose now.
+//! A cluster without a backup target gets no such check.
 
 use serde::Deserialize;
 
@@ -21,6 +22,14 @@ struct TargetState {
     complete_at: Option<String>,
     last_gap: Option<BackupGap>,
     error: Option<String>,
+    restore_check: Option<RestoreCheck>,
+}
+
+#[derive(Deserialize)]
+struct RestoreCheck {
+    checked_at: String,
+    restorable: bool,
+    problem: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -50,18 +59,25 @@ async fn fetch_state(config: &Config) -> Result<Option<TargetState>, Failure> {
 }
 
 fn judge(state: &TargetState) -> Check {
+    let check = state.restore_check.as_ref();
     let loss = match (&state.complete_at, state.unstored_age_ms.div_ceil(1_000)) {
         (None, _) => "no restorable point is known".to_owned(),
+        _ if check.is_some_and(|check| !check.restorable) => {
+            "this node could not restore the newest point".to_owned()
+        }
         (Some(_), 0) => "nothing would be lost now".to_owned(),
         (Some(at), age_s) => format!("the last {age_s} s would be lost now, complete up to {at}"),
     };
     let gap = state.last_gap.as_ref().map(|gap| {
         format!("gap from {} to {}", gap.since, gap.until.as_deref().unwrap_or("the next full backup"))
     });
+    let checked =
+        check.map_or_else(|| "no restore check yet".to_owned(), |it| format!("checked at {}", it.checked_at));
 
-    let mut parts = vec![loss, gap.unwrap_or_default(), state.location.clone()];
+    let mut parts = vec![loss, gap.unwrap_or_default(), checked, state.location.clone()];
     parts.retain(|part| !part.is_empty());
-    let remedy = state.error.as_deref().unwrap_or("see docs/operate/monitoring.md#continuous-backup-lags");
+    let cause = state.error.as_deref().or(check.and_then(|check| check.problem.as_deref()));
+    let remedy = cause.unwrap_or("see docs/operate/monitoring.md#continuous-backup-lags");
     Check::is(NAME, state.health, printable(&parts.join("; ")), printable(remedy))
 }
 

@@ -39,6 +39,19 @@ pub struct BackupTarget {
     pub last_gap: Option<BackupGap>,
     /// The cause of the current failure.
     pub error: Option<String>,
+    /// `None` before the node's first check, and from earlier releases.
+    pub restore_check: Option<RestoreCheck>,
+}
+
+/// A node's last attempt to plan a restore, and to read from the target.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct RestoreCheck {
+    #[serde(deserialize_with = "wire::time")]
+    pub checked_at: SystemTime,
+    pub restorable: bool,
+    /// What this node or another one has found.
+    pub problem: Option<String>,
 }
 
 /// A point that can be restored.

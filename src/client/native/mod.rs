@@ -106,7 +106,7 @@ pub use audit::{
     Audit, AuditChange, AuditHead, AuditName, AuditQuery, AuditRecord, DeletedLoginSettings, DescribedRecord,
     Trail,
 };
-pub use backup_target::{BackupGap, BackupPoint, BackupStatus, BackupTarget, FullBackup};
+pub use backup_target::{BackupGap, BackupPoint, BackupStatus, BackupTarget, FullBackup, RestoreCheck};
 pub use bindings::{Binding, BindingFilter, Bindings, Grantee, NewBinding};
 pub use checks::{
     Checks, Holder, Holders, Question, ResourceQuestion, Run, Runners, Verdict, WorkflowQuestion,

@@ -28,16 +28,27 @@ pub(super) struct TargetFacts {
     pub(super) range: Option<(String, String)>,
     pub(super) full_backup: Option<(Moment, String)>,
     pub(super) gap: Option<(String, Option<String>)>,
+    /// When this node checked, and whether it could restore.
+    pub(super) check: Option<(Moment, bool)>,
 }
 
 impl DataLoss {
     pub(super) fn with_target(status: &TargetStatus) -> Self {
         let health = of_backup_target(status);
-        let title =
-            if status.stored.is_some() { describe_age(status.unstored_age) } else { EVERYTHING.to_owned() };
-        let text = match &status.last_error {
-            Some(error) => return Self { health, title, text: format!("Error: {error}") },
+        let title = match (status.stored, &status.checks.own) {
+            (None, _) => EVERYTHING.to_owned(),
+            (Some(_), Some(check)) if status.last_error.is_none() && !check.verdict.is_restorable() => {
+                "This node could not restore the backup".to_owned()
+            }
+            (Some(_), _) => describe_age(status.unstored_age),
+        };
+
+        let error = status.last_error.as_ref().map(|error| format!("Error: {error}"));
+        let problem = status.checks.describe_problem().map(|problem| format!("Restore check: {problem}"));
+        let text = match error.or(problem) {
+            Some(text) => return Self { health, title, text },
             None if status.stored.is_none() => "Waiting for the target, or for its first full backup.",
+            None if status.checks.own.is_none() => "Waiting for the first restore check.",
             None if status.last_gap.is_some_and(|gap| gap.until.is_none()) => {
                 "The stored log has a gap. The leader closes it with a full backup."
             }
@@ -84,6 +95,7 @@ impl TargetFacts {
             argument: format_argument(&status.target),
             range: status.oldest.zip(status.complete_at).map(|(from, to)| format_range(from.at, to)),
             full_backup,
+            check: status.checks.own.as_ref().map(|check| (moment(check.at), status.is_restorable())),
             gap: status.last_gap.map(|gap| (rfc3339(gap.since), gap.until.map(|point| rfc3339(point.at)))),
         }
     }

@@ -272,3 +272,81 @@ async fn going_back_in_a_history_that_a_restore_has_continued_must_be_accepted()
 
     refused(&restore, "--accept-loss");
 }
+
+async fn wait_for_problem(client: &Client, node: usize, key_file: &str, text: &str) -> Value {
+    let operator = Kek::read_file(Path::new(key_file)).unwrap().operator_token();
+    eventually(text, async || {
+        let status = client.get(node, "/v1/cluster/backup-target").by(operator.expose()).await.is(200);
+        let target = &status.json["target"];
+        target["restore_check"]["problem"].as_str()?.contains(text).then(|| target.clone())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_node_warns_of_one_with_another_target_or_none() {
+    let mut production = Production::start().await;
+    let Production { cluster, client, target, folder, .. } = &mut production;
+    let settings = fs::read_to_string(cluster.settings(2)).unwrap();
+    let line = format!("backup_target = '{target}'");
+    let other = format!("backup_target = '{}'", folder.path().join("other").display());
+    let key_file = setting(cluster.settings(0), "key_file");
+
+    for (replacement, problem) in [(other.as_str(), "set the same on all nodes"), ("", "is not set")] {
+        cluster.stop(2).await;
+        cluster.leader(&[0, 1]).await;
+        fs::write(cluster.settings(2), settings.replace(&line, replacement)).unwrap();
+        cluster.spawn(2);
+        cluster.ready(2).await;
+
+        for node in 0..3 {
+            let status = wait_for_problem(client, node, &key_file, problem).await;
+            assert_eq!(status["health"], "warn", "{status}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_empty_node_warns_of_the_older_cluster_and_a_restored_one_names_its_origin() {
+    let mut production = Production::start().await;
+    production.destroy().await;
+    let old = told(&production.command("list", &[]))["cluster"].clone();
+    let target = format!("backup_target = '{}'\n", production.target);
+    let folder = production.folder.path();
+    let key_file = text(&folder.join("other.kek"));
+    fs::copy(setting(Path::new(&production.spare), "key_file"), &key_file).unwrap();
+    fs::write(folder.join("keys.toml"), format!("key_file = '{key_file}'")).unwrap();
+
+    let empty = settings_beside(&folder.join("keys.toml"), folder, "empty");
+    fs::write(&empty, format!("{target}{}", fs::read_to_string(&empty).unwrap())).unwrap();
+    let node = Single::start(&empty).await;
+    let status = wait_for_problem(&node.client, 0, &key_file, old.as_str().unwrap()).await;
+    assert_eq!((&status["health"], &status["restore_check"]["restorable"]), (&json!("warn"), &json!(true)));
+
+    fs::write(&production.spare, format!("{target}{}", fs::read_to_string(&production.spare).unwrap()))
+        .unwrap();
+    told(&production.command("restore", &["--history", old.as_str().unwrap()]));
+    let _node = production.start_spare().await;
+    let restored = eventually("the history of the restored cluster", async || {
+        let listed = program().args(production.command("list", &[])).output().unwrap();
+        let histories = serde_json::Deserializer::from_slice(&listed.stdout).into_iter::<Value>();
+        histories.flatten().find(|history| history["restored_from"] == old)
+    })
+    .await;
+    assert!(restored["url"].is_string() && restored["restored_at"].is_string(), "{restored}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_target_inside_the_data_directory_fails_the_checks_but_not_the_start() {
+    let folder = tempfile::tempdir().unwrap();
+    let key_file = text(&folder.path().join("conclave.kek"));
+    fs::write(folder.path().join("keys.toml"), format!("key_file = '{key_file}'")).unwrap();
+    let settings = settings_beside(&folder.path().join("keys.toml"), folder.path(), "node");
+    let target = format!("backup_target = '{}/backups'\n", setting(&settings, "data_dir"));
+    fs::write(&settings, format!("{target}{}", fs::read_to_string(&settings).unwrap())).unwrap();
+
+    let node = Single::start(&settings).await;
+    let status = wait_for_problem(&node.client, 0, &key_file, "inside the data directory").await;
+    assert_eq!(status["health"], "fail");
+    refused(&["backup", "check", "--config", &text(&settings)], "inside the data directory");
+}

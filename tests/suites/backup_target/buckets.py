@@ -15,6 +15,8 @@ BUCKET = "backups"
 REGION = "eu-west-1"
 ACCESS_KEY_ID = "conclave"
 SECRET = "secret-of-the-bucket"
+KMS_KEY = "backups"
+DOMAIN = "s3.test"
 
 
 class Bucket:
@@ -65,6 +67,7 @@ class Bucket:
 def start_minio() -> Bucket:
     port = PORT + 20
     settings = {"ROOT_USER": ACCESS_KEY_ID, "ROOT_PASSWORD": SECRET, "SITE_REGION": REGION}
+    settings |= {"DOMAIN": DOMAIN, "KMS_SECRET_KEY": f"{KMS_KEY}:{'A' * 43}="}
     settings |= dict.fromkeys(("UPDATE", "CALLHOME_ENABLE", "BROWSER"), "off")
     variables = {f"MINIO_{name}": value for name, value in settings.items()}
 

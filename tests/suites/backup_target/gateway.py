@@ -1,9 +1,11 @@
 """A reverse proxy in front of an S3 server, which records requests and injects faults."""
 
 import http.client
+import random
 import ssl
 import threading
 import time
+from collections.abc import Callable
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -22,6 +24,11 @@ class SeenRequest:
     source: str
 
 
+# The status and the error code with which the gateway responds in place of the server.
+Rejection = tuple[int, str]
+Rule = Callable[[SeenRequest], Rejection | None]
+
+
 class Gateway(ThreadingHTTPServer):
     request_queue_size = 128
 
@@ -31,6 +38,10 @@ class Gateway(ThreadingHTTPServer):
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
         self.fault: Literal["down", "hung", "slow", "full"] | None = None
         self.requests: list[SeenRequest] = []
+        self.rules: list[Rule] = []
+        self.denies_missing_keys = False
+        # The paths that the server has accepted.
+        self.stored: set[str] = set()
 
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
@@ -38,6 +49,15 @@ class Gateway(ThreadingHTTPServer):
 
     def list_changes(self) -> list[SeenRequest]:
         return [request for request in self.requests if request.method != "GET"]
+
+    def throttle(self) -> None:
+        """One request in five gets `SlowDown`."""
+        dice = random.Random(108)
+        self.rules.append(lambda _: (503, "SlowDown") if dice.random() < 1 / 5 else None)
+
+    def protect_objects(self) -> None:
+        """As a retention policy does, without an error code of its own."""
+        self.rules.append(lambda request: (403, "AccessDenied") if request.method != "GET" and request.path in self.stored else None)
 
     def close(self) -> None:
         self.fault = None
@@ -59,7 +79,8 @@ class Forwarder(BaseHTTPRequestHandler):
         body = self.rfile.read(length)
         if len(body) < length:
             raise ConnectionAbortedError
-        self.server.requests.append(SeenRequest(self.command, self.path.partition("?")[0], body, self.client_address[0]))
+        request = SeenRequest(self.command, self.path.partition("?")[0], body, self.client_address[0])
+        self.server.requests.append(request)
 
         while self.server.fault == "hung":
             time.sleep(POLL_S)
@@ -68,13 +89,31 @@ class Forwarder(BaseHTTPRequestHandler):
         if self.server.fault == "down":
             raise ConnectionAbortedError
         if self.server.fault == "full" and self.command == "PUT":
-            self.respond(507, [], b"<Error><Code>XMinioStorageFull</Code></Error>")
+            self.reject(507, "XMinioStorageFull")
             return
+        for rule in self.server.rules:
+            if rejection := rule(request):
+                self.reject(*rejection)
+                return
 
         with closing(http.client.HTTPConnection(self.server.upstream, timeout=PATIENCE_S)) as connection:
             connection.request(self.command, self.path, body or None, dict(self.headers))
             response = connection.getresponse()
-            self.respond(response.status, response.getheaders(), response.read())
+            if self.command == "PUT" and response.status == 200:
+                self.server.stored.add(request.path)
+            if response.status == 404 and self.server.denies_missing_keys:
+                self.reject(403, "AccessDenied")
+            else:
+                self.respond(response.status, response.getheaders(), response.read())
+
+    def reject(self, status: int, code: str) -> None:
+        self.respond(status, [], f"<Error><Code>{code}</Code></Error>".encode())
+
+    def do_CONNECT(self) -> None:
+        """As an outbound proxy, it stands in for every host name."""
+        self.send_response_only(200)
+        self.end_headers()
+        self.close_connection = False
 
     def do_PUT(self) -> None:
         self.do_GET()

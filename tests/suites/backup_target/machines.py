@@ -26,6 +26,7 @@ class Machine:
         self.url = f"http://127.0.0.1:{port}"
         self.settings = dict(settings)
         self.binary = BIN
+        self.timeout_s = PATIENCE_S
         self.process: subprocess.Popen[bytes] | None = None
 
     def build_variables(self) -> dict[str, str]:
@@ -51,7 +52,7 @@ class Machine:
         command = [self.binary, *arguments]
         variables = ENVIRONMENT | self.build_variables()
         result = subprocess.run(
-            command, input="", capture_output=True, text=True, cwd=self.data.parent, env=variables, timeout=PATIENCE_S, check=False
+            command, input="", capture_output=True, text=True, cwd=self.data.parent, env=variables, timeout=self.timeout_s, check=False
         )
         with self.data.with_name("commands.log").open("a") as log:
             log.write(result.stdout + result.stderr)

@@ -33,6 +33,7 @@ class Scenario(unittest.TestCase):
         self.directory = Path(mkdtemp(dir=WORK))
         self.ports = itertools.count(PORT + 3)
         self.nodes: list[Machine] = []
+        self.overwritable: set[str] = set()
         self.secrets = {buckets.SECRET, PASSWORD, "X-Amz-Signature"}
         self.access = {
             "backup_s3_endpoint": self.gateway.url,
@@ -52,7 +53,7 @@ class Scenario(unittest.TestCase):
         uploads: dict[str, bytes] = {}
         for request in self.gateway.list_changes():
             self.assertEqual([word for word in plaintexts if word.encode() in request.body], [], request.path)
-            if request.method == "PUT" and "/heads/" not in request.path:
+            if request.method == "PUT" and request.path not in self.overwritable:
                 self.assertTrue(uploads.setdefault(request.path, request.body) == request.body, f"{request.path} was overwritten")
 
     def create_nodes(self, count: int, settings: dict[str, str], binary: str = BIN) -> None:

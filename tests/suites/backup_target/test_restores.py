@@ -66,6 +66,7 @@ class Restores(Scenario):
     def test_after_a_key_rotation_the_new_key_suffices(self):
         self.start_cluster()
         outdated = self.create_machine()
+        early = self.store_marker()
         revision = self.read_revision()
         load = self.start_load()
         self.change_keys("add")
@@ -77,6 +78,7 @@ class Restores(Scenario):
         self.expect_all_restored(load)
         self.restore("--to", str(revision), machine=with_both_keys)
         self.assertIn("not in the key file", outdated.run("backup", "restore", self.target, succeeds=False))
+        self.assertIn(early, list_groups(self.restore("--accept-loss", machine=outdated)))
 
     def test_a_full_backup_repairs_an_emptied_bucket(self):
         self.start_cluster(1)
@@ -102,6 +104,9 @@ class Restores(Scenario):
         start_nodes(node)
         self.tenant.create_group("Forked")
         wait_for("the fork's full backup", lambda: node.read_metric("backup_saved_total"), 1)
+        revision = str(self.read_revision() - 1)
+        preview = ["backup", "restore", self.target, "--account", self.tenant.id, "--dry-run", "--to", revision]
+        wait_for("a restore from the running fork", lambda: node.try_run(*preview).returncode, 0)
         stop_nodes(node)
 
         self.assertIn("--history", self.create_machine().run("backup", "restore", self.target, succeeds=False))

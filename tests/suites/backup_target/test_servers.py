@@ -109,9 +109,13 @@ class OnMinio(Scenario):
         self.store_marker()
         self.destroy_cluster()
 
-        for name in (self.list_objects("full")[0], self.list_objects("heads")[0]):
+        newest_head = next(name for name in self.list_objects("heads") if name.split("/")[-1].isdigit())
+        for name in (self.list_objects("full")[0], newest_head):
             original = self.bucket.call("GET", name)
             for kind, content in self.list_damages(name, self.list_objects("log")[0]):
+                # The last segment has a copy of a missing head.
+                if (kind, name) == ("missing", newest_head):
+                    continue
                 with self.subTest(kind, name=name):
                     self.damage(name, content)
             self.bucket.call("PUT", name, original)

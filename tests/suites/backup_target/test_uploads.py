@@ -1,6 +1,7 @@
 """Uploads through faults of the nodes and the bucket, and through the network's intermediaries."""
 
 import os
+import re
 import signal
 import ssl
 import subprocess
@@ -21,6 +22,17 @@ class Uploads(Scenario):
         find_leader(self.nodes).run("step-down")
         self.store_marker()
         self.crash_leader(load)
+
+        self.expect_all_restored(load)
+        self.expect_no_gap()
+
+    def test_a_fast_rolling_restart_leaves_no_gap(self):
+        self.start_cluster()
+        load = self.start_load()
+        for _ in range(9):
+            leader = find_leader(self.nodes)
+            stop_nodes(leader)
+            start_nodes(leader)
 
         self.expect_all_restored(load)
         self.expect_no_gap()
@@ -126,9 +138,12 @@ class Uploads(Scenario):
         load = self.start_load()
         for node in (first, second):
             self.upgrade(node)
-            # A restarted node lacks the changes that are not stored yet. As the next leader, it would leave a gap.
-            if has_target:
+            # The leaders of both releases continue each other.
+            for leader in (node, last) if has_target else ():
                 self.store_marker()
+                self.transfer_leadership(leader)
+        if has_target:
+            self.store_marker()
         if find_leader(self.nodes) is last:
             last.run("step-down")
 
@@ -139,10 +154,17 @@ class Uploads(Scenario):
         self.upgrade(last)
         wait_for("a higher feature level", lambda: first.read_metric("level") > level)
         late = self.store_marker()
+        # Release 0.6.0 overwrites the first head of a timeline, and that is its only one.
+        self.overwritable = {path for path in self.gateway.stored if re.search("/heads/[0-9a-f-]{36}$", path)}
 
         self.expect_all_restored(load)
         self.expect_no_gap()
         self.assertEqual(list_groups(self.restore("--to", str(revision))) & {early, late}, {early})
+
+    def transfer_leadership(self, node):
+        if find_leader(self.nodes) is not node:
+            node.run("step-down", "--to", str(self.nodes.index(node) + 1))
+        wait_for("the new leader", lambda: find_leader(self.nodes) is node)
 
     def upgrade(self, node):
         stop_nodes(node)

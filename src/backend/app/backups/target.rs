@@ -1,15 +1,20 @@
 //! Stores full backups and the changes between them in a backup target, and replays them from there.
 //!
 //! ```text
-//! CLUSTER/heads/TIMELINE                     what can be restored; also the heartbeat
+//! CLUSTER/heads/TIMELINE                     the first head of a timeline
+//! CLUSTER/TIMELINE/heads/999999999957        a later head: what can be restored; also the heartbeat
 //! CLUSTER/TIMELINE/log/00000042              a segment: changes, and a copy of the head
 //! CLUSTER/TIMELINE/full/REVISION-N/00000003  a part of an ordinary backup file
 //! ```
-//! Only `uploader` and `status` know the running node.
+//! Only `uploader`, `restore_check` and `status` know the running node.
 //!
 //! # Why
 //!
 //! - **Each leader writes its own timeline, with a random ID.** So nobody overwrites another's object, on any server.
+//! - **No object is written twice.** So a bucket may forbid overwrites, and an old key still opens its own points. Heads count
+//!   down, so that the first name of a listing is the newest.
+//! - **Release 0.6.0 knows only the first head**, which it overwrote. From there it follows the segments, so the leaders of
+//!   both releases continue each other.
 //! - **A head describes its whole history**, also the part that earlier leaders wrote. A restore needs only the newest one,
 //!   and retention changes no head but its own.
 //! - **Each segment repeats the head**, so a lost or outdated head loses no change.
@@ -20,9 +25,12 @@ mod catalog;
 mod error;
 mod format;
 mod full;
+mod heads;
 mod history;
+mod origin;
 mod presence;
 mod replay;
+mod restore_check;
 mod retention;
 mod status;
 mod uploader;
@@ -34,15 +42,14 @@ mod tests;
 use std::collections::VecDeque;
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
-use conclave_cluster::KeyWrapper;
 use serde::de::DeserializeOwned;
 use tokio::runtime::Handle;
 use tokio::task::{JoinHandle, spawn_blocking};
 
 use super::storage::{Storage, StorageError};
+use crate::app::KeyRing;
 
 pub use audit_files::AuditFiles;
 pub use catalog::Catalog;
@@ -50,7 +57,9 @@ pub use conclave_cluster::state::{Point, Replay};
 pub use error::{Damage, DamageCause, Loss, TargetError};
 pub use format::FullBackup;
 pub use history::{Gap, Goal, History, Plan, RestorableRange};
+pub use origin::{HistoryOrigin, Predecessor};
 pub use replay::{OnProgress, Progress, Replayed, Verified};
+pub use restore_check::{RestoreCheck, RestoreChecks, Verdict};
 pub(super) use status::Shared;
 pub use status::{TargetCounters, TargetStatus};
 pub use uploader::{ContinuousBackup, JOURNAL_BYTES};
@@ -59,16 +68,32 @@ pub use uploader::{ContinuousBackup, JOURNAL_BYTES};
 #[derive(Clone)]
 pub struct Target {
     storage: Storage,
-    keys: Arc<dyn KeyWrapper>,
+    keys: Arc<KeyRing>,
 }
 
 impl Target {
-    pub fn new(storage: Storage, keys: Arc<dyn KeyWrapper>) -> Self {
+    pub fn new(storage: Storage, keys: Arc<KeyRing>) -> Self {
         Self { storage, keys }
     }
 
+    fn impatient(&self) -> Self {
+        Self::new(self.storage.clone().impatient(), Arc::clone(&self.keys))
+    }
+
+    fn patient(&self) -> Self {
+        Self::new(self.storage.clone().patient(), Arc::clone(&self.keys))
+    }
+
+    /// An object is unreadable only while the rest of the target works. An outage must not pass as a loss that can be accepted.
     async fn download(&self, name: &str) -> Result<Bytes, TargetError> {
-        let bytes = retry(|| self.storage.get(name)).await?;
+        let mut result = self.storage.get(name).await;
+        if result.is_err() {
+            let storage = self.storage.clone().impatient();
+            storage.list_first(name.rsplit_once('/').unwrap_or_default().0).await?;
+            result = storage.get(name).await;
+        }
+
+        let bytes = result.map_err(|error| TargetError::damaged(name, DamageCause::Unreadable(error)))?;
         bytes.ok_or_else(|| TargetError::damaged(name, DamageCause::Missing))
     }
 
@@ -124,33 +149,4 @@ async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, TargetError> + Send + 'static,
 ) -> Result<T, TargetError> {
     spawn_blocking(work).await.map_err(io::Error::other)?
-}
-
-/// Repeats a request after transient errors, so that one of them does not end a long transfer.
-async fn retry<T, F>(request: impl Fn() -> F) -> Result<T, StorageError>
-where
-    F: Future<Output = Result<T, StorageError>>,
-{
-    for pause_ms in [100, 500, 2_000] {
-        match request().await {
-            Err(error) if error.is_transient() => {}
-            result => return result,
-        }
-        tokio::time::sleep(Duration::from_millis(pause_ms)).await;
-    }
-    request().await
-}
-
-/// Sends a second request if the first takes longer than `delay`. A dead connection would block until its timeout.
-async fn hedge<F: Future>(delay: Duration, request: impl Fn() -> F) -> F::Output {
-    let mut first = Box::pin(request());
-    if let Ok(result) = tokio::time::timeout(delay, &mut first).await {
-        return result;
-    }
-
-    let second = Box::pin(request());
-    tokio::select! {
-        result = first => result,
-        result = second => result,
-    }
 }

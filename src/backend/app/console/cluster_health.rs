@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use conclave_cluster::Condition;
 
-use crate::app::backups::target::TargetStatus;
+use crate::app::backups::target::{TargetStatus, Verdict};
 
 /// A rating, the worst last.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,7 +92,14 @@ pub fn of_backup_target(status: &TargetStatus) -> Health {
         (true, false) | (false, true) => Health::Warning,
         (true, true) => Health::Bad,
     };
-    rising(status.unstored_age, Duration::from_secs(30), Duration::from_mins(5)).max(at_least)
+    let checked = match status.checks.own.as_ref().map(|check| &check.verdict) {
+        Some(Verdict::Restorable) if status.checks.failures.is_empty() => Health::Good,
+        Some(Verdict::Failed(_)) => Health::Bad,
+        Some(Verdict::Restorable | Verdict::BesideOlderCluster(_) | Verdict::OtherTarget(_)) | None => {
+            Health::Warning
+        }
+    };
+    rising(status.unstored_age, Duration::from_secs(30), Duration::from_mins(5)).max(at_least).max(checked)
 }
 
 /// Compares the digests that nodes report, each with its revision: at the same revision, they must be equal.
@@ -117,15 +124,22 @@ fn rising(figure: Duration, warning: Duration, bad: Duration) -> Health {
 mod tests {
     use super::Health::{Bad, Good, Warning};
     use super::*;
-    use crate::app::backups::target::{Gap, Point};
+    use crate::app::backups::target::{Gap, Point, RestoreCheck, RestoreChecks};
 
     #[test]
-    fn a_backup_target_is_rated_by_age_error_and_gap() {
+    fn a_backup_target_is_rated_by_age_error_gap_and_restore_check() {
         let point = Point::default();
-        let aged = |seconds| TargetStatus {
+        let checked = |verdict: Option<Verdict>, failures| TargetStatus {
             stored: Some(point),
-            unstored_age: Duration::from_secs(seconds),
+            checks: RestoreChecks {
+                own: verdict.map(|verdict| RestoreCheck { at: point.at, verdict }),
+                failures,
+            },
             ..TargetStatus::default()
+        };
+        let aged = |seconds| TargetStatus {
+            unstored_age: Duration::from_secs(seconds),
+            ..checked(Some(Verdict::Restorable), Vec::new())
         };
         let with_gap =
             |until| TargetStatus { last_gap: Some(Gap { after: point, since: point.at, until }), ..aged(0) };
@@ -139,6 +153,10 @@ mod tests {
             (with_gap(Some(point)), Good),
             (with_gap(None), Warning),
             (failing(with_gap(None)), Bad),
+            (checked(None, Vec::new()), Warning),
+            (checked(Some(Verdict::OtherTarget(String::new())), Vec::new()), Warning),
+            (checked(Some(Verdict::Failed(String::new())), Vec::new()), Bad),
+            (checked(Some(Verdict::Restorable), vec![(conclave_cluster::NodeId(2), String::new())]), Warning),
             (TargetStatus::default(), Warning),
             (failing(TargetStatus::default()), Bad),
         ] {

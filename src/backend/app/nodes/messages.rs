@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 use zeroize::{Zeroize, ZeroizeOnDrop};
 
-use crate::app::backups::target::TargetStatus;
+use crate::app::backups::target::{RestoreCheck, TargetStatus};
 use crate::app::trails::{LackedBlocks, TrailStatus};
 use crate::domain::AccountId;
 use crate::domain::audit::Trail;
@@ -153,6 +153,8 @@ pub enum NodeRequest {
     BackupTarget,
     /// To any node: apply all that is committed, and reject the removed nodes and revoked certificates.
     FollowRoster,
+    /// To any node: return your last check of the backup target.
+    RestoreCheck,
 }
 
 /// A change of the membership.
@@ -226,6 +228,8 @@ pub enum NodeResponse {
     /// `None` from a node without the setting.
     BackupTarget(Option<Box<TargetStatus>>),
     RosterFollowed,
+    /// `None` from a node that has not checked yet.
+    RestoreCheck(Option<RestoreCheck>),
 }
 
 /// The state of the cluster after a change.
@@ -326,6 +330,7 @@ mod tests {
             (NodeRequest::PreviewRemoval { node: 300 }, "010eac02"),
             (NodeRequest::BackupTarget, "010f"),
             (NodeRequest::FollowRoster, "0110"),
+            (NodeRequest::RestoreCheck, "0111"),
         ];
         for (asked, golden) in requests {
             assert_eq!(written(&asked), golden);
@@ -356,6 +361,13 @@ mod tests {
             (NodeResponse::BreachedPasswords { file: Some("f".to_owned()) }, "010e010166"),
             (NodeResponse::BackupTarget(Some(Box::default())), "010f01 000000 0000 00000000 0000000000"),
             (NodeResponse::RosterFollowed, "0110"),
+            (
+                NodeResponse::RestoreCheck(Some(RestoreCheck {
+                    at: conclave_cluster::LogTime(5),
+                    verdict: crate::app::backups::target::Verdict::Failed("f".to_owned()),
+                })),
+                "011101 05 03 0166",
+            ),
         ];
         for (answer, golden) in answers {
             assert_eq!(written(&answer), golden.replace(' ', ""));

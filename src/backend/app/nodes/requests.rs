@@ -125,6 +125,7 @@ impl App {
             NodeRequest::PreviewRemoval { node } => {
                 self.foresee_removal(node, deadline).await.map(NodeResponse::Changed)
             }
+            NodeRequest::RestoreCheck => Ok(NodeResponse::RestoreCheck(self.own_restore_check())),
             NodeRequest::FollowRoster => self.follow_committed_roster(deadline).await,
         };
         done.unwrap_or_else(|failure| answer_of(&failure))
@@ -162,6 +163,7 @@ pub(super) fn refusal(answer: NodeResponse) -> Failure {
         | NodeResponse::LackedBlocks(_)
         | NodeResponse::BackupTarget(_)
         | NodeResponse::RosterFollowed
+        | NodeResponse::RestoreCheck(_)
         | NodeResponse::BreachedPasswords { .. } => Failure::Internal("unexpected response from a node"),
     }
 }

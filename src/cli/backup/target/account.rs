@@ -7,15 +7,17 @@ use std::path::Path;
 use conclave_cluster::archive::{self, Origin, Part};
 use conclave_cluster::{Identity, NodeId};
 use serde::Deserialize;
+use serde_json::Value;
 
 use super::OpenTarget;
 use super::point::RestorePoint;
 use super::scratch::Scratch;
 use super::summary::Summary;
 use crate::app::KeyRing;
-use crate::app::backups::target::Goal;
+use crate::app::backups::target::{Goal, History};
 use crate::backup::account::{Changes, DRY_RUN, prepare_route};
 use crate::backup::{RestoreArgs, off_runtime};
+use crate::clock::parse_rfc3339;
 use crate::config::Config;
 use crate::domain::restore::Rewound;
 use crate::domain::rows::prefix_of;
@@ -37,11 +39,9 @@ pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreA
     let options = args.options.to_options()?;
     let cluster = fetch_cluster(config).await?.cluster;
     let scratch = Scratch::create(&config.data_dir)?;
-    let target = OpenTarget::open(config, Some(&args.source)).await?;
+    let (target, name) = open_target(config, args, &cluster).await?;
 
-    let has_own = target.catalog.histories.iter().any(|history| history.cluster.to_string() == cluster);
-    let history =
-        target.select_history(args.point.history.as_deref().or(has_own.then_some(cluster.as_str())))?;
+    let history = target.select_history(name.as_deref())?;
     // The running cluster has the newest state of its own history, with all revocations and audit files.
     let is_own = history.cluster.to_string() == cluster && !history.is_fork;
     let mut point = if is_own {
@@ -82,6 +82,40 @@ pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreA
     }
     print!("{text}{end}");
     Ok(())
+}
+
+/// Also returns the name of the history to select. Without `--history`, that is the running cluster's, if it has one.
+async fn open_target(
+    config: &Config,
+    args: &RestoreArgs,
+    cluster: &str,
+) -> Result<(OpenTarget, Option<String>), Failure> {
+    let source = Some(args.source.as_path());
+    if let Some(name) = &args.point.history {
+        return Ok((OpenTarget::open(config, source, Some(name)).await?, Some(name.clone())));
+    }
+
+    let target = OpenTarget::open(config, source, Some(cluster)).await?;
+    let own: Vec<&History> =
+        target.catalog.histories.iter().filter(|it| it.cluster.to_string() == cluster).collect();
+    if own.is_empty() && target.catalog.damage.is_empty() {
+        return Ok((OpenTarget::open(config, source, None).await?, None));
+    }
+
+    let running = if own.len() > 1 { find_running_fork(config, &own).await? } else { None };
+    Ok((target, Some(running.unwrap_or_else(|| cluster.to_owned()))))
+}
+
+/// Each fork stores a full backup of its own, and the cluster knows its last one.
+async fn find_running_fork(config: &Config, forks: &[&History]) -> Result<Option<String>, Failure> {
+    let status: Value = operator::read(&operator::ask(config, "GET", "/v1/cluster/backup-target").await?)?;
+    let created =
+        status.pointer("/target/last_full_backup/created_at").and_then(Value::as_str).and_then(parse_rfc3339);
+
+    let is_running =
+        |fork: &&&History| fork.full_backups.last().is_some_and(|full| Some(full.created) == created);
+    let running: Vec<_> = forks.iter().filter(is_running).collect();
+    Ok(if let [only] = running.as_slice() { Some(only.id.to_string()) } else { None })
 }
 
 async fn fetch_cluster(config: &Config) -> Result<RunningCluster, Failure> {

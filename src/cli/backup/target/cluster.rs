@@ -26,7 +26,7 @@ pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Fa
     offline::check_empty::<Infallible>(&config.data_dir)?;
 
     let scratch = Scratch::create(&config.data_dir)?;
-    let target = OpenTarget::open(&config, Some(&args.source)).await?;
+    let target = OpenTarget::open(&config, Some(&args.source), args.point.history.as_deref()).await?;
     let RestorePoint { state, audit_files, summary } = reach_point(&target, args, Some(&scratch)).await?;
     let keep_api_keys =
         if test_url.is_some() { args.keep_api_keys } else { summary.offer_api_keys(args).await? };
@@ -57,7 +57,7 @@ pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Fa
 }
 
 async fn preview(config: &Config, args: &RestoreArgs) -> Result<(), Failure> {
-    let target = OpenTarget::open(config, Some(&args.source)).await?;
+    let target = OpenTarget::open(config, Some(&args.source), args.point.history.as_deref()).await?;
     let point = reach_point(&target, args, None).await?;
     local::check_sealed(&point.state.view(), &target.keys.sealer())?;
 

@@ -5,7 +5,8 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use super::{OpenTarget, open_storage, progress};
+use super::{OpenTarget, open_storage, progress, select_target};
+use crate::app::backups::storage::Deletion;
 use crate::app::backups::target::{History, TargetError, Verified};
 use crate::clock::rfc3339;
 use crate::config::Config;
@@ -17,10 +18,15 @@ pub(crate) async fn check(config: &Config, location: Option<&Path>, as_json: boo
     if is_test_copy(config).await {
         return Err("this cluster is a test copy, which writes to no backup target: `conclave backup list` only reads".into());
     }
-    storage.check().await?;
+    select_target(config, location)?.check_outside(&config.data_dir)?;
+    let is_protected = storage.check().await? == Deletion::Protected;
 
     if as_json {
-        println!("{}", json!({"target": storage.to_string(), "usable": true}));
+        println!("{}", json!({"target": storage.to_string(), "usable": true, "protected": is_protected}));
+    } else if is_protected {
+        println!(
+            "{storage} is usable: this machine can write, read and list there, and the bucket protects new objects from deletion"
+        );
     } else {
         println!("{storage} is usable: this machine can write, read, list and delete there");
     }
@@ -35,7 +41,7 @@ async fn is_test_copy(config: &Config) -> bool {
 }
 
 pub(crate) async fn list(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
-    let target = OpenTarget::open(config, location).await?;
+    let target = OpenTarget::open(config, location, None).await?;
     if target.catalog.histories.is_empty() {
         note(&format!("{} has no backups yet", target.name));
     }
@@ -60,7 +66,7 @@ pub(crate) async fn verify(
     id: Option<&str>,
     as_json: bool,
 ) -> Result<(), Failure> {
-    let target = OpenTarget::open(config, Some(location)).await?;
+    let target = OpenTarget::open(config, Some(location), id).await?;
     let mut damage = BTreeSet::new();
     let histories = if id.is_some() || target.catalog.histories.is_empty() {
         std::slice::from_ref(target.select_history(id)?)
@@ -142,6 +148,12 @@ fn print_history(history: &History) {
 fn print_name(history: &History) {
     let remark = if history.is_fork { " (forked: another history has the same cluster ID)" } else { "" };
     println!("history   {} of cluster {}{remark}", history.id, history.cluster);
+    if let Some(url) = &history.origin.url {
+        println!("url       {}", printable(url));
+    }
+    if let Some(predecessor) = history.origin.restored_from {
+        println!("origin    {predecessor}");
+    }
 }
 
 fn print_gaps(history: &History) {
@@ -164,9 +176,12 @@ fn history_to_json(history: &History) -> Value {
         json!({"revision": backup.point.revision, "created_at": rfc3339(backup.created), "bytes": backup.bytes,
             "key": backup.key})
     });
+    let predecessor = history.origin.restored_from;
 
     json!({
         "history": history.id.to_string(), "cluster": history.cluster.to_string(), "fork": history.is_fork,
+        "url": history.origin.url, "restored_from": predecessor.map(|it| it.cluster.to_string()),
+        "restored_at": predecessor.map(|it| rfc3339(it.at)),
         "revision": history.end.revision, "complete_at": rfc3339(history.complete_at),
         "ranges": ranges.collect::<Vec<_>>(), "gaps": gaps.collect::<Vec<_>>(),
         "full_backups": full_backups.collect::<Vec<_>>(),

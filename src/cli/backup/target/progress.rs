@@ -1,4 +1,4 @@
-//! Shows how far a replay has come.
+//! Shows how far a replay has come, and what it waits for.
 
 use std::io::{self, IsTerminal};
 use std::sync::Arc;
@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::time::Instant;
 
+use crate::app::backups::storage::OnRetry;
 use crate::app::backups::target::{OnProgress, Progress};
 use crate::clock::rfc3339;
 use crate::terminal::{self, note, size};
@@ -31,6 +32,19 @@ pub(super) fn show() -> OnProgress {
         let interval = started.elapsed().as_secs() / LOG_INTERVAL_S;
         if is_logged && logged_interval.swap(interval, Ordering::Relaxed) != interval {
             note(&text);
+        }
+    })
+}
+
+/// One line now and then, because many requests may be retried at once.
+pub(super) fn show_retries() -> OnRetry {
+    let started = Instant::now();
+    let logged_interval = AtomicU64::new(0);
+
+    Arc::new(move |error, left| {
+        let interval = started.elapsed().as_secs() / LOG_INTERVAL_S;
+        if logged_interval.swap(interval, Ordering::Relaxed) != interval {
+            note(&format!("warning: {error}. Retrying for up to {} s", left.as_secs() + 1));
         }
     })
 }

@@ -11,7 +11,7 @@ use md5::{Digest, Md5};
 use rusty_s3::{S3Action, UrlStyle};
 
 use super::credentials::CredentialSource;
-use super::{Listing, MAX_OBJECT_BYTES, StorageError, xml};
+use super::{Deletion, Listing, MAX_OBJECT_BYTES, Selection, StorageError, xml};
 use crate::app::outbound::{Endpoint, EndpointRequest};
 use crate::config::{OutboundProxy, S3Location};
 
@@ -21,6 +21,7 @@ pub(super) struct Bucket {
     prefix: String,
     endpoint: Endpoint,
     credentials: CredentialSource,
+    encryption_headers: Vec<(&'static str, String)>,
 }
 
 impl Bucket {
@@ -43,7 +44,14 @@ impl Bucket {
         let configured = location.credentials.clone().map_err(StorageError::permanent)?;
         let credentials = CredentialSource::new(configured, open_endpoint)?;
 
-        Ok(Self { signer, prefix: location.prefix.clone(), endpoint, credentials })
+        let encryption = [
+            ("x-amz-server-side-encryption", location.encryption.map(str::to_owned)),
+            ("x-amz-server-side-encryption-aws-kms-key-id", location.kms_key_id.clone()),
+        ];
+        let encryption_headers =
+            encryption.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+
+        Ok(Self { signer, prefix: location.prefix.clone(), endpoint, credentials, encryption_headers })
     }
 
     pub(super) fn location(&self) -> String {
@@ -56,16 +64,22 @@ impl Bucket {
         let checksum = tokio::task::spawn_blocking(move || STANDARD.encode(Md5::digest(&content)))
             .await
             .map_err(|error| StorageError::transient(error.to_string()))?;
-        let header =
-            HeaderValue::from_str(&checksum).map_err(|error| StorageError::permanent(error.to_string()))?;
+        let mut headers = self.encryption_headers.clone();
+        headers.push(("content-md5", checksum));
 
         let credentials = self.credentials.load().await?;
         let key = self.key_of(name);
         let mut action = self.signer.put_object(Some(&credentials), &key);
-        action.headers_mut().insert("content-md5", checksum);
+        for (name, value) in &headers {
+            action.headers_mut().insert(*name, value.clone());
+        }
 
         let mut request = presign(Method::PUT, &action);
-        request.headers.insert("content-md5", header);
+        for (name, value) in headers {
+            let value =
+                HeaderValue::try_from(value).map_err(|error| StorageError::permanent(error.to_string()))?;
+            request.headers.insert(name, value);
+        }
         request.headers.insert(CONTENT_LENGTH, HeaderValue::from(bytes.len()));
         request.body = bytes;
 
@@ -84,68 +98,58 @@ impl Bucket {
         if is_missing_object(&response) { Ok(None) } else { Err(self.explain(&response)) }
     }
 
-    pub(super) async fn delete(&self, name: &str) -> Result<(), StorageError> {
+    pub(super) async fn delete(&self, name: &str) -> Result<Deletion, StorageError> {
         let credentials = self.credentials.load().await?;
         let request =
             presign(Method::DELETE, &self.signer.delete_object(Some(&credentials), &self.key_of(name)));
 
         let response = self.send(request).await?;
         let is_deleted = response.status().is_success() && response.body().is_empty();
-        if is_deleted || is_missing_object(&response) { Ok(()) } else { Err(self.explain(&response)) }
-    }
-
-    pub(super) async fn list(&self, directory: &str) -> Result<Listing, StorageError> {
-        let prefix = if directory.is_empty() { self.prefix.clone() } else { self.key_of(directory) + "/" };
-        let mut listing = Listing::default();
-        let mut cursor: Option<String> = None;
-
-        for _ in 0..MAX_PAGES {
-            let response = self.request_page(&prefix, cursor.clone()).await?;
-            let next = self.read_page(&response, &prefix, &mut listing)?;
-            if next.is_none() {
-                return Ok(listing);
-            }
-            if next == cursor {
-                break;
-            }
-            cursor = next;
+        if is_deleted || is_missing_object(&response) {
+            return Ok(Deletion::Done);
         }
-        Err(StorageError::permanent(INCOMPLETE_LISTING))
+        if is_protected_object(&response) { Ok(Deletion::Protected) } else { Err(self.explain(&response)) }
     }
 
     /// `ListObjectsV2` is a `GET` of the bucket. The crate's own action would bring another XML parser.
-    async fn request_page(
+    pub(super) async fn list(
         &self,
-        prefix: &str,
-        cursor: Option<String>,
-    ) -> Result<Response<Bytes>, StorageError> {
+        directory: &str,
+        selection: Selection<'_>,
+        cursor: Option<&str>,
+    ) -> Result<(Listing, Option<String>), StorageError> {
+        let prefix = if directory.is_empty() { self.prefix.clone() } else { self.key_of(directory) + "/" };
         let credentials = self.credentials.load().await?;
         let mut action = self.signer.get_object(Some(&credentials), "");
-        for (name, value) in [("list-type", "2"), ("delimiter", "/"), ("prefix", prefix)] {
+        for (name, value) in [("list-type", "2"), ("delimiter", "/"), ("prefix", prefix.as_str())] {
             action.query_mut().insert(name, value);
         }
+
         if let Some(cursor) = cursor {
             action.query_mut().insert("continuation-token", cursor);
+        } else if let Some(name) = selection.after {
+            action.query_mut().insert("start-after", format!("{prefix}{name}"));
+        }
+        if selection.is_first_enough {
+            action.query_mut().insert("max-keys", "10");
         }
 
         let request = presign(Method::GET, &action);
-        self.send(request).await
+        self.read_page(&self.send(request).await?, &prefix)
     }
 
-    /// Adds a page to the listing, and returns the cursor of the next one.
     fn read_page(
         &self,
         response: &Response<Bytes>,
         prefix: &str,
-        listing: &mut Listing,
-    ) -> Result<Option<String>, StorageError> {
+    ) -> Result<(Listing, Option<String>), StorageError> {
         let document = xml::parse(response.body()).ok_or_else(|| self.explain(response))?;
         let page = document.root_element();
         if response.status() != StatusCode::OK || page.tag_name().name() != "ListBucketResult" {
             return Err(self.explain(response));
         }
 
-        let incomplete = || StorageError::permanent(INCOMPLETE_LISTING);
+        let mut listing = Listing::default();
         for entry in page.children() {
             let (field, names) = match entry.tag_name().name() {
                 "Contents" => ("Key", &mut listing.objects),
@@ -154,15 +158,16 @@ impl Bucket {
             };
             let name = xml::find_text(entry, field)
                 .and_then(|key| key.strip_prefix(prefix))
-                .ok_or_else(incomplete)?;
+                .ok_or_else(StorageError::incomplete_listing)?;
             names.push(name.trim_end_matches('/').to_owned());
         }
 
         if xml::find_text(page, "IsTruncated") != Some("true") {
-            return Ok(None);
+            return Ok((listing, None));
         }
-        let cursor = xml::find_text(page, "NextContinuationToken").ok_or_else(incomplete)?;
-        Ok(Some(cursor.to_owned()))
+        let cursor =
+            xml::find_text(page, "NextContinuationToken").ok_or_else(StorageError::incomplete_listing)?;
+        Ok((listing, Some(cursor.to_owned())))
     }
 
     async fn send(&self, request: EndpointRequest) -> Result<Response<Bytes>, StorageError> {
@@ -172,7 +177,7 @@ impl Bucket {
 
         // A session can be revoked before it expires.
         if matches!(response.status().as_u16(), 400 | 401 | 403) {
-            self.credentials.request_refresh().await;
+            self.credentials.request_refresh();
         }
         Ok(response)
     }
@@ -208,8 +213,12 @@ fn is_missing_object(response: &Response<Bytes>) -> bool {
     response.status() == StatusCode::NOT_FOUND && xml::read_field(response.body(), "Code") == "NoSuchKey"
 }
 
+/// The codes differ, such as `RetentionPolicyNotMet`, `ObjectUnderActiveHold` and `ObjectLockedByBucketPolicy`.
+fn is_protected_object(response: &Response<Bytes>) -> bool {
+    let code = xml::read_field(response.body(), "Code").to_ascii_lowercase();
+    response.status().is_client_error()
+        && ["retention", "hold", "locked"].iter().any(|word| code.contains(word))
+}
+
 /// The clock skew that S3 allows for other requests.
 const SIGNATURE_LIFETIME: Duration = Duration::from_mins(15);
-/// More than a year of log segments.
-const MAX_PAGES: usize = 20_000;
-const INCOMPLETE_LISTING: &str = "the server's listing is incomplete: it must support ListObjectsV2";

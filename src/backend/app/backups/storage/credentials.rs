@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::{HeaderMap, Method};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use rusty_s3::Credentials;
-use tokio::sync::Mutex;
 use zeroize::Zeroizing;
 
 use super::directory::FileThreads;
@@ -24,7 +24,7 @@ pub(super) enum CredentialSource {
         profile: Option<String>,
         threads: FileThreads,
     },
-    WebIdentity(Box<WebIdentity>),
+    WebIdentity(Arc<WebIdentity>),
 }
 
 /// Exchanges a token with `AssumeRoleWithWebIdentity`.
@@ -33,8 +33,9 @@ pub(super) struct WebIdentity {
     threads: FileThreads,
     role_arn: Option<String>,
     sts: Endpoint,
-    /// Locked during an exchange, so that concurrent requests share it.
     session: Mutex<Option<StsSession>>,
+    /// Locked during an exchange, so that concurrent requests share it.
+    pub(super) exchange: Arc<tokio::sync::Mutex<()>>,
 }
 
 pub(super) struct StsSession {
@@ -57,12 +58,13 @@ impl CredentialSource {
                 Self::File { path, profile, threads: FileThreads::new() }
             }
             S3Credentials::WebIdentity { token_file, role_arn, sts_endpoint } => {
-                Self::WebIdentity(Box::new(WebIdentity {
+                Self::WebIdentity(Arc::new(WebIdentity {
                     token_file,
                     threads: FileThreads::new(),
                     role_arn,
                     sts: open_endpoint(&sts_endpoint)?,
                     session: Mutex::new(None),
+                    exchange: Arc::default(),
                 }))
             }
         })
@@ -86,9 +88,9 @@ impl CredentialSource {
     }
 
     /// Lets the next request ask for a new session.
-    pub(super) async fn request_refresh(&self) {
+    pub(super) fn request_refresh(&self) {
         if let Self::WebIdentity(identity) = self
-            && let Some(session) = identity.session.lock().await.as_mut()
+            && let Some(session) = identity.lock_session().as_mut()
         {
             session.refresh_at_ms = 0;
         }
@@ -96,23 +98,50 @@ impl CredentialSource {
 }
 
 impl WebIdentity {
-    pub(super) async fn load_at(&self, now_ms: u64) -> Result<Credentials, StorageError> {
-        let mut current = self.session.lock().await;
-        if let Some(session) = current.as_ref().filter(|session| now_ms < session.refresh_at_ms) {
-            return Ok(session.credentials.clone());
+    /// Waits for STS only without a valid session.
+    pub(super) async fn load_at(self: &Arc<Self>, now_ms: u64) -> Result<Credentials, StorageError> {
+        if let Some((credentials, is_due)) = self.find_valid(now_ms) {
+            if is_due {
+                self.start_refresh(now_ms);
+            }
+            return Ok(credentials);
         }
 
-        match self.exchange_token(now_ms).await {
-            Ok(session) => Ok(current.insert(session).credentials.clone()),
-            Err(error) => {
-                let Some(session) = current.as_mut().filter(|session| now_ms < session.expires_at_ms) else {
-                    return Err(error);
-                };
-                tracing::warn!(%error, "cannot refresh the credentials of the backup target, which are still valid");
-                session.refresh_at_ms = session.expires_at_ms.min(now_ms + RETRY_AFTER_MS);
-                Ok(session.credentials.clone())
-            }
+        let _exchange = self.exchange.lock().await;
+        if let Some((credentials, _)) = self.find_valid(now_ms) {
+            return Ok(credentials);
         }
+        let session = self.exchange_token(now_ms).await?;
+        Ok(self.lock_session().insert(session).credentials.clone())
+    }
+
+    /// The credentials, and whether their refresh is due.
+    fn find_valid(&self, now_ms: u64) -> Option<(Credentials, bool)> {
+        let current = self.lock_session();
+        let session = current.as_ref().filter(|session| now_ms < session.expires_at_ms)?;
+        Some((session.credentials.clone(), session.refresh_at_ms <= now_ms))
+    }
+
+    fn start_refresh(self: &Arc<Self>, now_ms: u64) {
+        let Ok(exchange) = Arc::clone(&self.exchange).try_lock_owned() else { return };
+        let identity = Arc::clone(self);
+
+        drop(tokio::spawn(async move {
+            match identity.exchange_token(now_ms).await {
+                Ok(session) => *identity.lock_session() = Some(session),
+                Err(error) => {
+                    tracing::warn!(%error, "cannot refresh the credentials of the backup target, which are still valid");
+                    if let Some(session) = identity.lock_session().as_mut() {
+                        session.refresh_at_ms = now_ms + RETRY_AFTER_MS;
+                    }
+                }
+            }
+            drop(exchange);
+        }));
+    }
+
+    fn lock_session(&self) -> MutexGuard<'_, Option<StsSession>> {
+        self.session.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn exchange_token(&self, now_ms: u64) -> Result<StsSession, StorageError> {

@@ -35,7 +35,7 @@ impl Directory {
 
         self.run(name, move |root, path| {
             let result = write_synced(root, &temporary, &bytes).and_then(|()| {
-                // After a timeout, the caller may have written a newer version.
+                // After a timeout, the caller may have cleaned up.
                 if caller.is_closed() {
                     Err(ErrorKind::TimedOut.into())
                 } else {

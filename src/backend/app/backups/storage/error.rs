@@ -16,21 +16,41 @@ use super::xml::read_field;
 #[error("{message}")]
 pub struct StorageError {
     message: String,
-    is_transient: bool,
+    kind: Kind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Kind {
+    Permanent,
+    Transient,
+    /// Transient too, but no server has responded.
+    Unreachable,
 }
 
 impl StorageError {
     /// Whether a retry may succeed without an operator's help.
     pub fn is_transient(&self) -> bool {
-        self.is_transient
+        self.kind != Kind::Permanent
+    }
+
+    pub(super) fn is_unreachable(&self) -> bool {
+        self.kind == Kind::Unreachable
     }
 
     pub(super) fn permanent(message: impl Into<String>) -> Self {
-        Self { message: message.into(), is_transient: false }
+        Self { message: message.into(), kind: Kind::Permanent }
     }
 
     pub(super) fn transient(message: impl Into<String>) -> Self {
-        Self { message: message.into(), is_transient: true }
+        Self { message: message.into(), kind: Kind::Transient }
+    }
+
+    fn unreachable(message: String) -> Self {
+        Self { message, kind: Kind::Unreachable }
+    }
+
+    pub(super) fn incomplete_listing() -> Self {
+        Self::permanent("the server's listing is incomplete: it must support ListObjectsV2")
     }
 
     pub(super) fn too_large() -> Self {
@@ -38,7 +58,7 @@ impl StorageError {
     }
 
     pub(super) fn with_context(&self, context: &str) -> Self {
-        Self { message: format!("{context}: {self}"), is_transient: self.is_transient }
+        Self { message: format!("{context}: {self}"), kind: self.kind }
     }
 
     pub(super) fn from_file_system(error: &io::Error) -> Self {
@@ -70,10 +90,10 @@ impl StorageError {
             )),
             None if error.kind() == ErrorKind::FileTooLarge => Self::too_large(),
             // The standard library has no error kind for this.
-            None if error.to_string().contains("failed to lookup address") => {
-                Self::transient(format!("{host} does not resolve: check {setting}, backup_s3_region and DNS"))
-            }
-            None => Self::transient(format!(
+            None if error.to_string().contains("failed to lookup address") => Self::unreachable(format!(
+                "{host} does not resolve: check {setting}, backup_s3_region and DNS"
+            )),
+            None => Self::unreachable(format!(
                 "the connection to {host} failed ({error}): check {setting}, the server and the firewall"
             )),
         }
@@ -109,16 +129,22 @@ impl StorageError {
             (name, ..) if status == 507 || name.contains("Quota") || name.contains("StorageFull") => {
                 Self::permanent(FULL)
             }
-            ("SlowDown", ..) | (_, 429, _) => {
+            ("SlowDown" | "KMS.ThrottlingException" | "ThrottlingException", ..) | (_, 429, _) => {
                 Self::transient("the server asks to slow down: check its load and rate limits")
             }
             ("BadDigest" | "IncompleteBody" | "RequestTimeout" | "OperationAborted", ..) | (_, 408, _) => {
                 Self::transient("the upload was interrupted or damaged: check the network")
             }
+            (_, 501, _) => Self::permanent(
+                "the server does not support the request: check backup_s3_encryption, and that it has a KMS for that",
+            ),
             (_, 500.., _) => Self::transient("the server is unavailable: check its log and its free space"),
             ("InvalidObjectState", ..) => {
                 Self::permanent("the object is archived: restore it, and remove the bucket's lifecycle rule")
             }
+            (name, ..) if name.starts_with("KMS") || message.contains("kms") => Self::permanent(
+                "the KMS key cannot be used: check backup_s3_kms_key_id, and allow kms:Decrypt and kms:GenerateDataKey",
+            ),
             // MinIO responds to a wrong region with `MissingFields`.
             (_, 300..=400, Some(actual)) => Self::permanent(format!(
                 "the bucket is in the region {actual}, not {region}: set backup_s3_region"
@@ -132,7 +158,8 @@ impl StorageError {
                 Self::permanent("redirects are not followed: set backup_s3_endpoint to the URL of the S3 API")
             }
             (_, 401 | 403, _) => Self::permanent(
-                "access is denied: allow s3:GetObject and s3:ListBucket, and for nodes s3:PutObject and s3:DeleteObject",
+                "access is denied: allow s3:GetObject and s3:ListBucket, and for nodes s3:PutObject and s3:DeleteObject. \
+                 If the bucket requires encryption, set backup_s3_encryption",
             ),
             (name, ..) if matches!(name, "" | "NoSuchKey") || message.contains("api port") => {
                 Self::permanent(
@@ -167,7 +194,7 @@ impl StorageError {
 
     fn with_status(&self, status: u16, code: &str) -> Self {
         let code = if is_identifier(code) { format!(" {code}") } else { String::new() };
-        Self { message: format!("{self} (HTTP {status}{code})"), is_transient: self.is_transient }
+        Self { message: format!("{self} (HTTP {status}{code})"), kind: self.kind }
     }
 }
 

@@ -52,6 +52,7 @@ impl MockServer {
 fn open(url: &str, settings: &str) -> Result<Storage, StorageError> {
     let text = format!("backup_target = 's3://acme/a ü/'\nbackup_s3_endpoint = '{url}'\n{settings}");
     Storage::open(&Config::of_text(&text).unwrap().backup_target.unwrap(), None)
+        .map(|storage| storage.with_patience(Duration::ZERO))
 }
 
 fn response(status: u16, headers: &str, body: &str) -> String {
@@ -129,6 +130,65 @@ async fn a_listing_has_all_pages_or_fails() {
 }
 
 #[tokio::test]
+async fn each_request_and_each_page_is_retried() {
+    let first = page("<IsTruncated>true</IsTruncated><NextContinuationToken>n</NextContinuationToken>");
+    let last = page("<Contents><Key>a ü/d/1</Key></Contents><Contents><Key>a ü/d/3</Key></Contents>");
+    let throttled = [object(""), object("x"), first, last, response(204, "", "")]
+        .map(|sent| [failure(503, "SlowDown", ""), sent]);
+    let server = MockServer::start(throttled.concat()).await;
+    let storage = open(&server.url, KEYS).unwrap().patient();
+
+    storage.put("a", "x".into()).await.unwrap();
+    assert_eq!(storage.get("a").await.unwrap().unwrap(), "x");
+    assert_eq!(storage.list_after("d", "2").await.unwrap(), ["3"]);
+    assert_eq!(storage.delete("a").await, Ok(Deletion::Done));
+    assert!(server.request(5).contains("start-after=a%20%C3%BC%2Fd%2F2"));
+    assert!(server.request(7).contains("continuation-token=n"));
+}
+
+#[tokio::test]
+async fn a_bucket_may_forbid_overwrites_and_deletions() {
+    let denied = || failure(403, "AccessDenied", "");
+    let server = MockServer::start(
+        [
+            [denied(), object("x")],
+            [denied(), object("other")],
+            [denied(), response(204, "", "")],
+            [denied(), denied()],
+            [failure(403, "RetentionPolicyNotMet", ""), failure(409, "ObjectLockedByBucketPolicy", "")],
+        ]
+        .concat(),
+    )
+    .await;
+    let storage = open(&server.url, KEYS).unwrap();
+
+    storage.put("a", "x".into()).await.unwrap();
+    storage.put("a", "x".into()).await.unwrap_err();
+    assert_eq!(storage.delete("a").await, Ok(Deletion::Protected));
+    assert!(storage.delete("a").await.unwrap_err().to_string().contains("s3:DeleteObject"));
+    for _ in 0..2 {
+        assert_eq!(storage.delete("a").await, Ok(Deletion::Protected));
+    }
+}
+
+#[tokio::test]
+async fn an_upload_asks_for_encryption_in_signed_headers() {
+    let server = MockServer::start(vec![object(""); 2]).await;
+    let storage = open(&server.url, &format!("{KEYS}\nbackup_s3_kms_key_id = 'alias/backups'")).unwrap();
+
+    storage.put("a", Bytes::new()).await.unwrap();
+    storage.get("a").await.unwrap();
+    for part in [
+        "x-amz-server-side-encryption: aws:kms\r\n",
+        "x-amz-server-side-encryption-aws-kms-key-id: alias/backups\r\n",
+        "host%3Bx-amz-server-side-encryption%3Bx-amz-server-side-encryption-aws-kms-key-id",
+    ] {
+        assert!(server.request(0).contains(part), "{part}");
+    }
+    assert!(!server.request(1).contains("encryption"));
+}
+
+#[tokio::test]
 async fn every_operation_names_the_cause_without_secrets() {
     for (sent, cause, is_transient) in [
         (failure(403, "InvalidAccessKeyId", ""), "access key ID", false),
@@ -145,7 +205,7 @@ async fn every_operation_names_the_cause_without_secrets() {
         (response(404, "", &"<a>".repeat(50_000)), "not an S3 API", false),
         (response(502, "", ""), "unavailable", true),
     ] {
-        let server = MockServer::start(vec![sent; 4]).await;
+        let server = MockServer::start(vec![sent; 5]).await;
         let storage = open(&server.url, KEYS).unwrap();
 
         for error in [
@@ -232,10 +292,15 @@ async fn a_web_identity_is_refreshed_early_and_outlasts_an_outage() {
     let source = CredentialSource::new(configured, |url| Ok(Endpoint::new(url, None, None).unwrap()));
     let Ok(CredentialSource::WebIdentity(identity)) = source else { panic!("not a web identity") };
 
-    for (minute, id) in [(0, "one"), (29, "one"), (31, "one"), (32, "one"), (40, "two")] {
+    for (minute, id) in [(0, "one"), (29, "one"), (31, "one"), (32, "one"), (40, "one"), (41, "two")] {
         fs::write(file.path(), format!("token{minute}\r\n")).unwrap();
         assert_eq!(identity.load_at(minute * 60_000).await.unwrap().key(), id);
+        drop(identity.exchange.lock().await);
     }
+
+    let hung_exchange = identity.exchange.lock().await;
+    assert_eq!(identity.load_at(100 * 60_000).await.unwrap().key(), "two");
+    drop(hung_exchange);
     assert!(server.request(2).ends_with("&RoleArn=arn%3Arole&WebIdentityToken=token40"));
     assert!(identity.load_at(121 * 60_000).await.unwrap_err().to_string().contains("trust policy"));
 }
@@ -247,7 +312,7 @@ async fn a_directory_stores_objects_and_leaves_nothing_behind() {
     let storage = Storage::in_directory(&root);
     assert!(storage.get("a").await.is_err() && storage.list("").await.is_err());
 
-    for (name, content) in [("a/2", "old"), ("a/1", ""), ("a/b/3", ""), ("a/2", "new")] {
+    for (name, content) in [("a/2", "new"), ("a/1", ""), ("a/b/3", ""), ("a/2", "new")] {
         storage.put(name, content.into()).await.unwrap();
     }
     let listing = storage.list("a").await.unwrap();

@@ -1,47 +1,25 @@
 //! Reads the heads of a target, and sorts them into histories.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
 
 use conclave_cluster::{ClusterId, LogTime};
-use futures_util::future::try_join_all;
-use uuid::Uuid;
 
-use super::format::{Head, Segment, Span, head_name, log_directory, segment_name};
-use super::{Damage, DamageCause, History, Target, TargetError, retry};
+use super::format::{Head, Segment, Span, segment_name};
+use super::heads::Heads;
+use super::{Damage, History, Target, TargetError};
 use crate::app::backups::schedule::{CLOCKS_DIFFER, millis};
-use crate::clock::rfc3339;
 
 /// All that a target contains.
 #[derive(Clone, Debug, Default)]
 pub struct Catalog {
     /// The most recently complete one first.
     pub histories: Vec<History>,
-    /// The heads that cannot be read.
+    /// The heads that cannot be read, of the clusters that were asked for.
     pub damage: Vec<Damage>,
-}
-
-/// The heads of one cluster.
-#[derive(Default)]
-pub(super) struct Heads {
-    /// Newest first, without the expired ones.
-    pub(super) readable: Vec<Head>,
-    damaged: Vec<(Uuid, Damage)>,
-}
-
-impl Heads {
-    /// All timelines, except those that are known to be of a later term.
-    pub(super) fn list_timelines(&self, term: u64) -> Vec<Uuid> {
-        let mut timelines: BTreeSet<Uuid> = self.damaged.iter().map(|(timeline, _)| *timeline).collect();
-        for head in &self.readable {
-            if head.term <= term {
-                timelines.insert(head.current.timeline);
-            } else {
-                timelines.remove(&head.current.timeline);
-            }
-        }
-        Vec::from_iter(timelines)
-    }
+    /// The other clusters of which nothing can be read.
+    pub ignored: Vec<ClusterId>,
 }
 
 impl Catalog {
@@ -65,90 +43,66 @@ impl Catalog {
                 Err(name.map_or(TargetError::Empty, |name| TargetError::NoSuchHistory(name.to_owned())))
             }
             (several, _) => {
-                let lines = several.iter().map(|history| {
-                    let time = rfc3339(history.complete_at);
-                    format!("{} of cluster {}, complete up to {time}", history.id, history.cluster)
-                });
+                let lines = several.iter().map(ToString::to_string);
                 let lines: Vec<String> = lines.chain(unreadable.map(ToString::to_string)).collect();
-                Err(TargetError::SeveralHistories(lines.join("; ")))
+                Err(TargetError::SeveralHistories(lines.join("\n  ")))
             }
         }
     }
 }
 
 impl Target {
-    pub async fn read_catalog(&self) -> Result<Catalog, TargetError> {
+    /// With `wanted`, the beginning of a cluster ID or history ID, no other cluster can fail or delay this. Their histories
+    /// are still listed if they can be read at once, because one of them may continue the wanted one.
+    pub async fn read_catalog(&self, wanted: Option<&str>) -> Result<Catalog, TargetError> {
+        let names = self.storage.list("").await?.directories;
+        let clusters: Vec<ClusterId> = names.iter().filter_map(|name| name.parse().ok()).collect();
+        let wanted = self.select_clusters(&clusters, wanted.unwrap_or_default()).await?;
+        let hasty =
+            Self::new(self.storage.clone().with_patience(Duration::from_secs(1)), Arc::clone(&self.keys));
+
         let mut catalog = Catalog::default();
-        for name in retry(|| self.storage.list("")).await?.directories {
-            let Ok(cluster) = name.parse::<ClusterId>() else { continue };
-            let heads = self.read_heads(cluster).await?;
-            catalog.damage.extend(heads.damaged.iter().map(|(_, damage)| damage.clone()));
-            catalog.histories.extend(self.group_heads(heads).await?);
+        for cluster in clusters {
+            if wanted.contains(&cluster) {
+                let heads = self.read_heads(cluster).await?;
+                catalog.damage.extend(heads.damaged.iter().map(|(_, damage)| damage.clone()));
+                catalog.histories.extend(self.group_heads(heads).await?);
+                continue;
+            }
+
+            let heads = hasty.read_heads(cluster).await.unwrap_or_default();
+            let histories = hasty.group_heads(heads).await.unwrap_or_default();
+            catalog.ignored.extend(histories.is_empty().then_some(cluster));
+            catalog.histories.extend(histories);
         }
 
         catalog.histories.sort_by_key(|history| Reverse(history.complete_at));
         Ok(catalog)
     }
 
+    /// For a writer, which deletes by them.
     pub(super) async fn read_histories(&self, cluster: ClusterId) -> Result<Vec<History>, TargetError> {
         let heads = self.read_heads(cluster).await?;
+        heads.check_settled()?;
         self.group_heads(heads).await
     }
 
-    pub(super) async fn read_heads(&self, cluster: ClusterId) -> Result<Heads, TargetError> {
-        let mut names = self.storage.list(&cluster.to_string()).await?.directories;
-        names.extend(self.storage.list(&format!("{cluster}/heads")).await?.objects);
-        let timelines: BTreeSet<Uuid> = names.iter().filter_map(|name| name.parse().ok()).collect();
-        let timelines = Vec::from_iter(timelines);
-
-        let mut heads = Heads::default();
-        for batch in timelines.chunks(HEADS_AT_ONCE) {
-            let reads: Vec<_> = batch.iter().map(|timeline| self.read_head(cluster, *timeline)).collect();
-            let results = try_join_all(reads).await?;
-            for (timeline, (head, damage)) in batch.iter().zip(results) {
-                heads.readable.extend(head);
-                heads.damaged.extend(damage.map(|damage| (*timeline, damage)));
-            }
-        }
-
-        let expired: BTreeSet<Uuid> = heads.readable.iter().flat_map(|head| &head.expired).copied().collect();
-        heads.readable.retain(|head| !expired.contains(&head.current.timeline));
-        heads.damaged.retain(|(timeline, _)| !expired.contains(timeline));
-        heads.readable.sort_by_key(|head| Reverse((head.current.end.revision, head.term, head.generation)));
-        Ok(heads)
-    }
-
-    /// The newest head of a timeline, which may be the copy in a segment.
-    async fn read_head(
+    async fn select_clusters(
         &self,
-        cluster: ClusterId,
-        timeline: Uuid,
-    ) -> Result<(Option<Head>, Option<Damage>), TargetError> {
-        let mut head = match self.read::<Head>(head_name(cluster, timeline)).await? {
-            Ok(head) => head,
-            Err(damage) => {
-                let names = self.storage.list(&log_directory(cluster, timeline)).await?.objects;
-                let last = names.iter().filter_map(|name| name.parse::<u64>().ok()).max();
-                let Some(last) = last else {
-                    // A deleted timeline may leave empty directories.
-                    return Ok((None, (damage.cause != DamageCause::Missing).then_some(damage)));
-                };
-                let segment = self.read::<Segment>(segment_name(cluster, timeline, last)).await?;
-                return Ok((segment.ok().map(|segment| segment.head), Some(damage)));
-            }
-        };
-
-        loop {
-            match self.read::<Segment>(segment_name(cluster, timeline, head.current.next_segment)).await? {
-                Ok(segment) => head = segment.head,
-                Err(damage) => {
-                    return Ok((Some(head), (damage.cause != DamageCause::Missing).then_some(damage)));
-                }
+        clusters: &[ClusterId],
+        prefix: &str,
+    ) -> Result<Vec<ClusterId>, TargetError> {
+        let is_named = |cluster: &ClusterId| cluster.to_string().starts_with(prefix);
+        let mut selected: Vec<ClusterId> = clusters.iter().copied().filter(is_named).collect();
+        if selected.is_empty() {
+            for cluster in clusters {
+                selected.extend(self.has_timeline(*cluster, prefix).await?.then_some(*cluster));
             }
         }
+        Ok(selected)
     }
 
-    async fn group_heads(&self, heads: Heads) -> Result<Vec<History>, TargetError> {
+    pub(super) async fn group_heads(&self, heads: Heads) -> Result<Vec<History>, TargetError> {
         let mut histories: Vec<History> = Vec::new();
         'heads: for head in heads.readable {
             for history in &mut histories {
@@ -163,6 +117,7 @@ impl Target {
         let is_fork = histories.len() > 1;
         for history in &mut histories {
             history.is_fork = is_fork;
+            history.origin.clone_from(&heads.origin);
             history.damaged_heads.clone_from(&heads.damaged);
         }
         Ok(histories)
@@ -220,5 +175,3 @@ impl Target {
 pub(super) fn has_ended_by(span: &Span, time: LogTime) -> bool {
     span.complete_at.0 <= time.0.saturating_add(millis(CLOCKS_DIFFER))
 }
-
-const HEADS_AT_ONCE: usize = 16;

@@ -17,12 +17,13 @@ pub enum TargetError {
     #[error("{0} was written by a newer release of Conclave: use a newer release")]
     NewerRelease(String),
     #[error(
-        "the backup target contains no full backup: name it exactly as in `backup_target`, with its prefix"
+        "the backup target contains no full backup: name it exactly as in `backup_target`, with its prefix. If its \
+         objects were deleted from a versioned bucket, remove their delete markers"
     )]
     Empty,
     #[error("the backup target has no history {0}")]
     NoSuchHistory(String),
-    #[error("the backup target contains several histories: {0}")]
+    #[error("the backup target contains several histories:\n  {0}")]
     SeveralHistories(String),
     #[error("that point cannot be restored; the backup target has {0}")]
     NotRestorable(String),
@@ -42,10 +43,14 @@ pub struct Damage {
 pub enum DamageCause {
     #[error("is missing")]
     Missing,
+    #[error("is unreadable: {0}")]
+    Unreadable(StorageError),
     #[error("is truncated, altered or swapped with another object")]
     Altered,
     #[error("is encrypted with key {0}, which is not in the key file")]
     WrongKey(String),
+    #[error("has a secret that is encrypted with key {0}, which is not in the key file")]
+    SecretWithWrongKey(String),
     #[error("does not give the digest that the cluster recorded at revision {0}")]
     Diverged(u64),
 }

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{DamageCause, Point, TargetError};
+use super::{DamageCause, HistoryOrigin, Point, TargetError};
 
 /// All that is kept of a history, as the writer of one timeline knows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +28,13 @@ pub(super) struct Head {
     pub(super) expired: Vec<Uuid>,
     /// Older timelines that this history does not use. Damage in them hides no newer change.
     pub(super) bypassed: Vec<Uuid>,
+}
+
+/// Each head of a timeline after the first.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct NumberedHead {
+    pub(super) head: Head,
+    pub(super) origin: HistoryOrigin,
 }
 
 /// Consecutive changes in one timeline. Each new leader and each gap begins a span.
@@ -105,8 +112,16 @@ impl Span {
     }
 }
 
-pub(super) fn head_name(cluster: ClusterId, timeline: Uuid) -> String {
+pub(super) fn first_head_name(cluster: ClusterId, timeline: Uuid) -> String {
     format!("{cluster}/heads/{timeline}")
+}
+
+pub(super) fn head_directory(cluster: ClusterId, timeline: Uuid) -> String {
+    format!("{cluster}/{timeline}/heads")
+}
+
+pub(super) fn head_name(cluster: ClusterId, timeline: Uuid, number: u64) -> String {
+    format!("{}/{:012}", head_directory(cluster, timeline), LAST_HEAD.saturating_sub(number))
 }
 
 pub(super) fn log_directory(cluster: ClusterId, timeline: Uuid) -> String {
@@ -123,6 +138,15 @@ pub(super) fn segment_name(cluster: ClusterId, timeline: Uuid, number: u64) -> S
 
 pub(super) fn numbered_name(directory: &str, number: u64) -> String {
     format!("{directory}/{number:08}")
+}
+
+/// The full names of the numbered objects in a listing of `directory`.
+pub(super) fn list_numbered(directory: &str, listed: Vec<String>) -> Vec<String> {
+    listed
+        .into_iter()
+        .filter(|name| name.parse::<u64>().is_ok())
+        .map(|name| format!("{directory}/{name}"))
+        .collect()
 }
 
 pub(super) fn seal(name: &str, value: &impl Serialize, keys: &dyn KeyWrapper) -> io::Result<Bytes> {
@@ -143,3 +167,4 @@ pub(super) fn open<T: DeserializeOwned>(
 }
 
 const VERSION: u8 = 1;
+const LAST_HEAD: u64 = 999_999_999_999;

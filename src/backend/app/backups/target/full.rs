@@ -8,7 +8,7 @@ use sha2::{Digest, Sha256};
 use tokio::sync::mpsc;
 
 use super::format::numbered_name;
-use super::{DamageCause, FullBackup, Point, Prefetch, Progress, Target, TargetError, retry, run_blocking};
+use super::{DamageCause, FullBackup, Point, Prefetch, Progress, Target, TargetError, run_blocking};
 
 /// Reads the parts of a full backup. Blocks. Its errors wrap a [`TargetError`].
 pub(super) struct PartReader<'p> {
@@ -66,7 +66,7 @@ impl Target {
 
     async fn store_part(&self, full: &mut FullBackup, part: Bytes) -> Result<(), TargetError> {
         let name = numbered_name(&full.directory, full.checksums.len() as u64);
-        retry(|| self.storage.put(&name, part.clone())).await?;
+        self.storage.put(&name, part.clone()).await?;
 
         if full.checksums.is_empty() {
             let header = archive::read_header(&part[..], &*self.keys);
@@ -110,7 +110,7 @@ impl Read for PartReader<'_> {
     }
 }
 
-fn checksum(part: &[u8]) -> [u8; 4] {
+pub(super) fn checksum(part: &[u8]) -> [u8; 4] {
     let [first, second, third, fourth, ..]: [u8; 32] = Sha256::digest(part).into();
     [first, second, third, fourth]
 }

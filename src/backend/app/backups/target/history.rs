@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::format::{Head, Span};
-use super::{Damage, FullBackup, Point, TargetError};
+use super::{Damage, FullBackup, HistoryOrigin, Point, TargetError};
 use crate::clock::rfc3339;
 
 /// One line of changes of a cluster. Its lists begin with the oldest entry.
@@ -16,6 +16,7 @@ pub struct History {
     /// Its newest timeline.
     pub id: Uuid,
     pub cluster: ClusterId,
+    pub origin: HistoryOrigin,
     pub ranges: Vec<RestorableRange>,
     pub gaps: Vec<Gap>,
     pub full_backups: Vec<FullBackup>,
@@ -87,6 +88,7 @@ impl History {
         Self {
             id: head.current.timeline,
             cluster: head.cluster,
+            origin: HistoryOrigin::default(),
             ranges,
             gaps,
             full_backups: head.full_backups().cloned().collect(),
@@ -138,6 +140,19 @@ impl Goal {
             Self::Time(time) => time <= complete_at.max(end.at),
             Self::Revision(revision) => revision <= end.revision,
         }
+    }
+}
+
+impl fmt::Display for History {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of cluster {}", self.id, self.cluster)?;
+        if let Some(url) = &self.origin.url {
+            write!(f, " at {url}")?;
+        }
+        if let Some(predecessor) = self.origin.restored_from {
+            write!(f, ", {predecessor}")?;
+        }
+        write!(f, ", complete up to {}", rfc3339(self.complete_at))
     }
 }
 

@@ -1,11 +1,14 @@
-//! Finds out whether the objects of the newest point still exist: a lifecycle rule or a lost mount removes them silently.
+//! Finds out whether the objects of the newest point still exist and can be read: a lifecycle rule or a lost mount removes or
+//! archives them silently.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use super::format::{Head, log_directory, numbered_name};
-use super::{Damage, DamageCause, Target, TargetError};
+use super::error::catch_damage;
+use super::format::{Head, Segment, log_directory, numbered_name};
+use super::full::checksum;
+use super::{Damage, DamageCause, Target, TargetError, run_blocking};
 
 impl Head {
     /// Grows with the log, because listings cost money.
@@ -38,12 +41,34 @@ impl Target {
             for number in numbers {
                 let object = numbered_name(&directory, number);
                 // A listing that lags must not cause one full backup after another.
-                if !listed.contains(&number) && self.storage.get(&object).await?.is_none() {
+                if !listed.contains(&number) && catch_damage(self.download(&object).await)?.is_err() {
                     return Ok(Some(Damage { object, cause: DamageCause::Missing }));
                 }
             }
         }
         Ok(None)
+    }
+
+    /// Reads the last part of the newest full backup, which is the smallest, and both ends of the log after it.
+    pub(super) async fn read_sample(&self, head: &Head) -> Result<(), TargetError> {
+        let Some(full) = head.full_backups().last() else { return Err(TargetError::Empty) };
+        if !self.keys.sealer().key_ids().any(|id| id.to_string() == full.key) {
+            return Err(TargetError::damaged(&full.directory, DamageCause::WrongKey(full.key.clone())));
+        }
+
+        let part = numbered_name(&full.directory, full.checksums.len().saturating_sub(1) as u64);
+        let bytes = self.download(&part).await?;
+        if full.checksums.last() != Some(&run_blocking(move || Ok(checksum(&bytes))).await?) {
+            return Err(TargetError::damaged(&part, DamageCause::Altered));
+        }
+
+        let logs: Vec<_> = head.list_needed().into_iter().skip(1).collect();
+        let first = logs.first().map(|(directory, numbers)| numbered_name(directory, numbers.start));
+        let last = logs.last().map(|(directory, numbers)| numbered_name(directory, numbers.end - 1));
+        for name in first.into_iter().chain(last) {
+            self.read::<Segment>(name).await??;
+        }
+        Ok(())
     }
 }
 

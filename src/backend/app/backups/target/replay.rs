@@ -1,8 +1,8 @@
 //! Loads a full backup and applies the later changes, to restore a point or to verify a history.
 
-use std::iter;
 use std::path::Path;
 use std::sync::Arc;
+use std::{io, iter};
 
 use conclave_cluster::archive::Archive;
 use conclave_cluster::state::Change;
@@ -15,6 +15,8 @@ use super::{
     AuditFiles, Damage, DamageCause, FullBackup, Goal, History, Loss, Plan, Point, Prefetch, Replay, Target,
     TargetError, run_blocking,
 };
+use crate::app::KeyRing;
+use crate::app::backups::foreign_secret::ForeignSecret;
 use crate::domain::Action;
 use crate::domain::audit::{Chain, TrailCommand};
 use crate::domain::level::LEVEL;
@@ -63,7 +65,7 @@ impl Target {
         progress: OnProgress,
     ) -> Result<Replayed, TargetError> {
         let Plan { goal, head, doubt, .. } = plan.clone();
-        let replayer = Replayer { target: self.clone(), head, progress };
+        let replayer = Replayer { target: self.clone(), head, progress, foreign_secret: None };
         let scratch = scratch.map(Path::to_owned);
 
         let mut replayed = run_blocking(move || replayer.reach(goal, scratch.as_deref())).await?;
@@ -76,19 +78,49 @@ impl Target {
 
     /// Loads each full backup, and replays the log from it to the next one.
     pub async fn verify(&self, history: &History, progress: OnProgress) -> Result<Verified, TargetError> {
-        let replayer = Replayer { target: self.clone(), head: history.plan(Goal::Newest)?.head, progress };
+        let mut history = history.clone();
+        loop {
+            let head = history.plan(Goal::Newest)?.head;
+            let replayer = Replayer {
+                target: self.clone(),
+                head,
+                progress: Arc::clone(&progress),
+                foreign_secret: None,
+            };
+            let mut verified = run_blocking(move || replayer.verify()).await?;
 
-        let mut verified = run_blocking(move || replayer.verify()).await?;
-        verified.damage.extend(history.damaged_heads.iter().map(|(_, damage)| damage.clone()));
-        Ok(verified)
+            if !verified.damage.is_empty()
+                && let Some(pruned) = self.find_pruned(&history).await?
+            {
+                history = pruned;
+                continue;
+            }
+            verified.damage.extend(history.damaged_heads.iter().map(|(_, damage)| damage.clone()));
+            return Ok(verified);
+        }
+    }
+
+    /// The same history as it is now, if retention has meanwhile deleted its oldest full backup.
+    async fn find_pruned(&self, history: &History) -> Result<Option<History>, TargetError> {
+        let heads = self.read_heads(history.cluster).await?;
+        let histories = self.group_heads(heads).await?;
+
+        let has_lost_oldest = |now: &History| now.full_backups.first() != history.full_backups.first();
+        let is_unchanged = histories.iter().any(|now| now.id == history.id && !has_lost_oldest(now));
+        Ok(histories
+            .into_iter()
+            .find(|now| !is_unchanged && now.head.uses(history.id) && has_lost_oldest(now)))
     }
 }
 
 /// All methods block.
+#[derive(Clone)]
 struct Replayer {
     target: Target,
     head: Head,
     progress: OnProgress,
+    /// The replay stops before the first change that has a secret with the same key.
+    foreign_secret: Option<ForeignSecret>,
 }
 
 impl Replayer {
@@ -97,7 +129,7 @@ impl Replayer {
             self.head.full_backups().filter(|full| goal.includes(full.point)).collect();
         let mut bypassed = Vec::new();
         for full in usable.into_iter().rev() {
-            match catch_damage(self.replay_from(full, goal, scratch))? {
+            match catch_damage(self.replay_decryptable(full, goal, scratch))? {
                 Ok(replayed) => return Ok(Replayed { bypassed, ..replayed }),
                 Err(damage) => bypassed.push(damage),
             }
@@ -126,6 +158,32 @@ impl Replayer {
         Ok(verified)
     }
 
+    /// During a key rotation, a follower may encrypt secrets with the new key while the leader still seals objects with the old
+    /// one. With only the old key, no node could start on such rows.
+    fn replay_decryptable(
+        &self,
+        full: &FullBackup,
+        goal: Goal,
+        scratch: Option<&Path>,
+    ) -> Result<Replayed, TargetError> {
+        let find = |replayed: &Replayed| {
+            ForeignSecret::find(&replayed.state.view(), &self.target.keys.sealer()).map_err(io::Error::other)
+        };
+        let replayed = self.replay_from(full, goal, scratch)?;
+        let Some(secret) = find(&replayed)? else { return Ok(replayed) };
+        drop(replayed);
+
+        let replayed =
+            Self { foreign_secret: Some(secret), ..self.clone() }.replay_from(full, goal, scratch)?;
+        match find(&replayed)? {
+            Some(secret) => Err(TargetError::damaged(
+                &full.directory,
+                DamageCause::SecretWithWrongKey(secret.key.to_string()),
+            )),
+            None => Ok(replayed),
+        }
+    }
+
     /// Damage in the full backup is an error; damage in the log is a loss.
     fn replay_from(
         &self,
@@ -150,7 +208,7 @@ impl Replayer {
         let parts = PartReader::new(&self.target, full, &*self.progress);
         let mut archive = Archive::open(parts, &*self.target.keys).map_err(unusable)?;
 
-        let mut audit_files = AuditFiles::create(scratch, Arc::clone(&self.target.keys))?;
+        let mut audit_files = AuditFiles::create(scratch, Arc::<KeyRing>::clone(&self.target.keys))?;
         while let Some(file) = archive.next_file().map_err(unusable)? {
             audit_files.put(file.name, &file.bytes)?;
         }
@@ -218,6 +276,15 @@ impl Replayer {
             let known = before.point().revision;
             let new = segment.changes.iter().filter(|change| change.point.revision > known);
             for change in new.take_while(|change| goal.includes(change.point)) {
+                if let Some(secret) =
+                    self.foreign_secret.as_ref().filter(|it| it.shares_key_with(&change.command))
+                {
+                    replayed.complete_at = replayed.complete_at.max(replayed.state.point().at);
+                    return Err(TargetError::damaged(
+                        &name,
+                        DamageCause::SecretWithWrongKey(secret.key.to_string()),
+                    ));
+                }
                 if let Err(error) = replayed.apply(&name, change) {
                     replayed.state = before;
                     return Err(error);

@@ -7,9 +7,12 @@ use futures_util::future::try_join_all;
 use uuid::Uuid;
 
 use super::catalog::has_ended_by;
-use super::format::{Head, full_directory, head_name, log_directory, numbered_name};
+use super::format::{
+    Head, first_head_name, full_directory, head_directory, list_numbered, log_directory, numbered_name,
+};
 use super::{FullBackup, History, Target, TargetError};
 use crate::app::backups::schedule::millis;
+use crate::app::backups::storage::Deletion;
 
 impl Head {
     /// Drops all before the oldest full backup to keep. `histories` are those of this cluster.
@@ -50,7 +53,8 @@ impl Head {
 }
 
 impl Target {
-    /// Deletes expired objects and abandoned parts. Returns the timelines that are gone.
+    /// Deletes expired objects and abandoned parts. Returns the timelines that are gone. What the bucket still protects
+    /// waits for a later sweep.
     ///
     /// The writer must have confirmed its leadership after it stored `head`, so that no successor continues an older one.
     /// It must not be storing a full backup.
@@ -65,45 +69,62 @@ impl Target {
 
         let mut deleted = Vec::new();
         for timeline in timelines {
-            let parent = full_directory(head.cluster, timeline);
-            for name in self.storage.list(&parent).await?.directories {
-                let directory = format!("{parent}/{name}");
-                if !head.full_backups().any(|full| full.directory == directory) {
-                    self.delete_below(&directory, u64::MAX).await?;
-                }
-            }
-
-            let first_kept =
-                head.spans().find(|span| span.timeline == timeline).map(|span| span.first_segment);
-            if first_kept != Some(0) {
-                self.delete_below(&log_directory(head.cluster, timeline), first_kept.unwrap_or(u64::MAX))
-                    .await?;
-            }
-            if first_kept.is_none() {
-                self.storage.delete(&head_name(head.cluster, timeline)).await?;
+            if self.sweep_timeline(head, timeline).await? {
                 deleted.push(timeline);
             }
         }
         Ok(deleted)
     }
 
-    /// Deletes the objects of a directory whose numbers are lower than `end`.
-    pub(super) async fn delete_below(&self, directory: &str, end: u64) -> Result<(), TargetError> {
-        let listing = self.storage.list(directory).await?;
-        let names: Vec<String> = listing
-            .objects
-            .iter()
-            .filter_map(|name| name.parse::<u64>().ok())
-            .filter(|number| *number < end)
-            .map(|number| numbered_name(directory, number))
-            .collect();
+    /// Returns whether the whole timeline is gone.
+    async fn sweep_timeline(&self, head: &Head, timeline: Uuid) -> Result<bool, TargetError> {
+        let mut results = Vec::new();
+        let parent = full_directory(head.cluster, timeline);
+        for name in self.storage.list(&parent).await?.directories {
+            let directory = format!("{parent}/{name}");
+            if !head.full_backups().any(|full| full.directory == directory) {
+                results.push(self.delete_below(&directory, u64::MAX).await?);
+            }
+        }
 
+        let first_kept = head.spans().find(|span| span.timeline == timeline).map(|span| span.first_segment);
+        if first_kept != Some(0) {
+            let log = log_directory(head.cluster, timeline);
+            results.push(self.delete_below(&log, first_kept.unwrap_or(u64::MAX)).await?);
+        }
+
+        let directory = head_directory(head.cluster, timeline);
+        let heads = list_numbered(&directory, self.storage.list(&directory).await?.objects);
+        let kept = if first_kept.is_some() { KEPT_HEADS } else { 0 };
+        results.push(self.delete_in_order(heads.into_iter().skip(kept).rev().collect()).await?);
+
+        if first_kept.is_some() || results.contains(&Deletion::Protected) {
+            return Ok(false);
+        }
+        Ok(self.storage.delete(&first_head_name(head.cluster, timeline)).await? == Deletion::Done)
+    }
+
+    /// Deletes the objects of a directory whose numbers are lower than `end`.
+    pub(super) async fn delete_below(&self, directory: &str, end: u64) -> Result<Deletion, TargetError> {
+        let listing = self.storage.list(directory).await?;
+        let numbers = listing.objects.iter().filter_map(|name| name.parse::<u64>().ok());
+        let names =
+            numbers.filter(|number| *number < end).map(|number| numbered_name(directory, number)).collect();
+        self.delete_in_order(names).await
+    }
+
+    /// `names` begin with the oldest object. If the bucket protects one, it also protects the later ones.
+    async fn delete_in_order(&self, names: Vec<String>) -> Result<Deletion, TargetError> {
         for batch in names.chunks(DELETES_AT_ONCE) {
             let deletes: Vec<_> = batch.iter().map(|name| self.storage.delete(name)).collect();
-            try_join_all(deletes).await?;
+            if try_join_all(deletes).await?.contains(&Deletion::Protected) {
+                return Ok(Deletion::Protected);
+            }
         }
-        Ok(())
+        Ok(Deletion::Done)
     }
 }
 
+/// A reader may have listed a head that is no longer the newest.
+const KEPT_HEADS: usize = if cfg!(test) { 2 } else { 50 };
 const DELETES_AT_ONCE: usize = 8;

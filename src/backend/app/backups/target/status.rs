@@ -7,7 +7,7 @@ use conclave_cluster::LogTime;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use super::{Damage, FullBackup, Gap, History, Point};
+use super::{Damage, FullBackup, Gap, History, Point, RestoreCheck, RestoreChecks};
 use crate::app::App;
 use crate::app::nodes::messages::{NodeRequest, NodeResponse};
 
@@ -27,6 +27,9 @@ pub struct TargetStatus {
     /// `None` once the target works again.
     pub last_error: Option<String>,
     pub counters: TargetCounters,
+    /// Each node keeps its own.
+    #[serde(skip)]
+    pub checks: RestoreChecks,
 }
 
 /// What this node has done since its start.
@@ -55,6 +58,11 @@ struct Known {
 }
 
 impl TargetStatus {
+    /// Whether this node has found that it could restore the newest point.
+    pub fn is_restorable(&self) -> bool {
+        self.stored.is_some() && self.checks.own.as_ref().is_some_and(|check| check.verdict.is_restorable())
+    }
+
     pub(super) fn describe(&mut self, history: &History) {
         self.stored = history.ranges.last().map(|range| range.to);
         self.complete_at = history.ranges.last().map(|range| range.complete_at);
@@ -102,10 +110,11 @@ impl Shared {
     fn accept(&self, status: TargetStatus) {
         let is_configured = self.is_configured();
         let mut known = self.lock();
-        let counters = known.as_ref().map(|known| known.status.counters).unwrap_or_default();
+        let TargetStatus { counters, checks, .. } =
+            known.as_ref().map(|it| it.status.clone()).unwrap_or_default();
         let access_error = known.take().and_then(|known| known.access_error);
         *known = Some(Known {
-            status: TargetStatus { counters, ..status },
+            status: TargetStatus { counters, checks, ..status },
             measured_at: Instant::now(),
             is_configured,
             access_error,
@@ -141,6 +150,11 @@ impl App {
     /// The leader's response to other nodes.
     pub(in crate::app) fn own_target_status(&self) -> Option<TargetStatus> {
         self.backup_target_status().filter(|_| self.backups.target.is_configured())
+    }
+
+    /// The response to other nodes.
+    pub(in crate::app) fn own_restore_check(&self) -> Option<RestoreCheck> {
+        self.backup_target_status()?.checks.own
     }
 
     /// Asks the leader, which may be this node, and drops from the journal what is stored.

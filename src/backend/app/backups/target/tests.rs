@@ -1,15 +1,21 @@
 //! Writes histories into a directory, damages them, and replays them.
 
+mod rescue;
+
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use conclave_cluster::archive::{self, open_object, seal_object};
 use conclave_cluster::state::{Change, Disk, Entry, Limits, LogPosition, MemoryDisk, Store};
 use conclave_cluster::{ClusterId, Identity, LogTime, NodeId, Proposal, RequestId};
 use uuid::Uuid;
 
-use super::format::{Head, Segment, Span, full_directory, head_name, numbered_name, segment_name};
+use super::format::{
+    Head, Segment, Span, first_head_name, full_directory, head_directory, head_name, numbered_name,
+    segment_name,
+};
 use super::writer::{Confirmed, Writer};
 use super::*;
 use crate::app::KeyRing;
@@ -30,6 +36,8 @@ struct Source {
     store: Store,
     points: Vec<Point>,
     term: u64,
+    /// The number of full backups.
+    keep: usize,
 }
 
 impl Source {
@@ -38,12 +46,12 @@ impl Source {
             KeyRing::open(KeySource::File(directory.join("kek")), &directory.join("data"), true).unwrap();
         let root = directory.join("target");
         fs::create_dir_all(&root).unwrap();
-        let target = Target::new(Storage::in_directory(&root), Arc::new(keys));
+        let target = Target::new(Storage::in_directory(&root).with_patience(Duration::ZERO), Arc::new(keys));
         let disk = Disk::Memory(MemoryDisk::prompt());
         let (store, _) = Store::open(&disk, Arc::new(Rules), Limits::default()).unwrap();
         store.start_journal(JOURNAL_BYTES);
 
-        let mut source = Self { root, target, disk, store, points: Vec::new(), term: 0 };
+        let mut source = Self { root, target, disk, store, points: Vec::new(), term: 0, keep: 2 };
         source.apply(Action::RaiseLevel { to: LEVEL });
         source
     }
@@ -76,7 +84,7 @@ impl Source {
         writer.store_head().await.unwrap();
     }
 
-    /// Saves a full backup, during which one change is stored. Keeps two backups.
+    /// Saves a full backup, during which one change is stored.
     async fn save_full(&mut self, writer: &mut Writer) {
         self.upload(writer).await;
         let view = self.store.view();
@@ -97,13 +105,13 @@ impl Source {
 
         writer.add_full(full);
         let histories = self.target.read_histories(CLUSTER).await.unwrap();
-        writer.edit_head().expire(2, Duration::from_secs(1), &histories);
+        writer.edit_head().expire(self.keep, Duration::from_secs(1), &histories);
         writer.store_head().await.unwrap();
         self.target.sweep(&writer.head).await.unwrap();
     }
 
     async fn history(&self) -> History {
-        self.target.read_catalog().await.unwrap().select(None).unwrap().clone()
+        self.target.read_catalog(None).await.unwrap().select(None).unwrap().clone()
     }
 
     async fn replay(&self, history: &History, goal: Goal) -> Result<Replayed, TargetError> {
@@ -202,9 +210,10 @@ async fn each_damaged_object_is_named() {
 
     let Span { timeline, next_segment, end, .. } = writer.head.current;
     let other = fs::read(source.root.join(segment_name(CLUSTER, timeline, 0))).unwrap();
+    let head = head_name(CLUSTER, timeline, writer.heads_begun);
     for (name, reached, is_loss) in [
         (segment_name(CLUSTER, timeline, next_segment - 1), before, true),
-        (head_name(CLUSTER, timeline), end, true),
+        (head.clone(), end, true),
         (numbered_name(&writer.head.current.full_backups[1].directory, 1), end, false),
     ] {
         let path = source.root.join(&name);
@@ -212,13 +221,16 @@ async fn each_damaged_object_is_named() {
         let mut altered = good.clone();
         altered[12] ^= 1;
         for bad in [None, Some(&good[..good.len() - 1]), Some(&altered[..]), Some(&other[..])] {
+            // The last segment has a copy of a missing head.
+            if name == head && bad.is_none() {
+                continue;
+            }
             bad.map_or_else(|| fs::remove_file(&path), |bytes| fs::write(&path, bytes)).unwrap();
             let cause = if bad.is_some() { DamageCause::Altered } else { DamageCause::Missing };
             let expected = [Damage { object: name.clone(), cause }];
 
-            let is_needed = name != head_name(CLUSTER, timeline);
             let missing = source.target.find_missing(&writer.head).await.unwrap();
-            assert_eq!(missing.as_ref(), expected.first().filter(|_| is_needed && bad.is_none()));
+            assert_eq!(missing.as_ref(), expected.first().filter(|_| bad.is_none()));
 
             let history = source.history().await;
             let mut replayed = source.replay(&history, Goal::Newest).await.unwrap();
@@ -289,23 +301,13 @@ async fn an_unreadable_head_is_no_loss_once_a_later_leader_has_written() {
     let mut source = Source::new(directory.path());
     let mut writer = source.elect().await;
     source.save_full(&mut writer).await;
-    fs::write(source.root.join(head_name(CLUSTER, Uuid::from_u128(7))), "damaged").unwrap();
+    fs::write(source.root.join(first_head_name(CLUSTER, Uuid::from_u128(7))), "damaged").unwrap();
 
     for is_loss in [true, false, false] {
         let replayed = source.replay(&source.history().await, Goal::Newest).await.unwrap();
         assert_eq!(replayed.loss.is_some(), is_loss);
         writer = source.elect().await;
         source.upload(&mut writer).await;
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_second_request_overtakes_only_a_hung_one() {
-    for (first_s, expected_s) in [(2, 2), (4, 4), (20, 5)] {
-        let next_s = std::cell::Cell::new(first_s);
-        let begun = tokio::time::Instant::now();
-        hedge(Duration::from_secs(3), || tokio::time::sleep(Duration::from_secs(next_s.replace(2)))).await;
-        assert_eq!(begun.elapsed().as_secs(), expected_s);
     }
 }
 
@@ -342,7 +344,7 @@ async fn a_clone_is_a_fork_and_deletes_nothing_of_the_original() {
         clone.save_full(&mut second).await;
     }
 
-    let catalog = original.target.read_catalog().await.unwrap();
+    let catalog = original.target.read_catalog(None).await.unwrap();
     assert!(matches!(catalog.select(None), Err(TargetError::SeveralHistories(_))));
     for (source, writer) in [(original, first), (clone, second)] {
         let history = catalog.select(Some(&writer.head.current.timeline.to_string())).unwrap();

@@ -2,6 +2,7 @@
 //!
 //! It only reads the journal and views, so a target that is down, slow or full delays no write.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use std::{io, mem};
@@ -13,8 +14,9 @@ use tokio::time::{Instant, sleep, sleep_until, timeout_at};
 use uuid::Uuid;
 
 use super::format::{Head, full_directory};
+use super::restore_check::RestoreChecker;
 use super::writer::{Confirmed, Writer};
-use super::{Damage, FullBackup, History, Point, Storage, Target, TargetError};
+use super::{Damage, FullBackup, History, Point, Predecessor, Storage, Target, TargetError};
 use crate::app::App;
 use crate::app::backups::schedule::{FIRST_LOOK, is_due};
 use crate::app::console::cluster::SavedBackup;
@@ -35,9 +37,16 @@ pub struct ContinuousBackup {
 }
 
 impl ContinuousBackup {
-    pub fn start(app: &Arc<App>, settings: Option<BackupTarget>) -> Self {
+    pub fn start(app: &Arc<App>, settings: Option<BackupTarget>, data_dir: &Path) -> Self {
         let (is_stopping, signal) = watch::channel(false);
         let mut task = JoinSet::new();
+        let checker = RestoreChecker {
+            app: Arc::clone(app),
+            settings: settings.clone(),
+            data_dir: data_dir.to_owned(),
+        };
+        task.spawn(checker.run());
+
         if let Some(settings) = settings {
             app.backups.target.configure(String::new());
             let uploader = Uploader {
@@ -45,6 +54,7 @@ impl ContinuousBackup {
                 settings,
                 target: None,
                 tenure: None,
+                gap_seen: None,
                 checks: JoinSet::new(),
                 logged_at: None,
             };
@@ -75,6 +85,8 @@ struct Uploader {
     settings: BackupTarget,
     target: Option<Target>,
     tenure: Option<Tenure>,
+    /// The term in which a new tenure would have begun with a gap, and since when.
+    gap_seen: Option<(u64, Instant)>,
     /// The check of the target at the start, which repeats until it succeeds.
     checks: JoinSet<()>,
     /// When a failure was last logged.
@@ -155,16 +167,13 @@ impl Uploader {
         let Some(now) = self.confirm(is_last).await else { return Ok(()) };
 
         if self.tenure.is_none() {
-            // A new directory can be listed only after the check has created it.
-            drop(timeout_at(Instant::now() + POLL_INTERVAL, self.checks.join_next()).await);
-            let cluster = &self.app.cluster;
-            let writer =
-                Writer::begin(target.clone(), cluster.identity().cluster, cluster.journal(), now).await?;
-            self.tenure = Some(Tenure::new(writer));
+            self.tenure = self.begin_tenure(&target, now, is_last).await?;
         }
         let Some(tenure) = &mut self.tenure else { return Ok(()) };
 
         let confirmed_head = tenure.previous_head.take();
+        tenure.writer.origin.url =
+            Some(self.app.openid_address().unwrap_or_else(|| self.app.settings.base_url.clone()));
         tenure.writer.store_log(now).await?;
         let has_outcome = tenure.apply_outcome(&self.app, &self.settings);
         tenure.writer.store_head().await?;
@@ -172,9 +181,35 @@ impl Uploader {
         tenure.report(&self.app, &self.settings, &target);
 
         if !is_last && !has_outcome && tenure.task.is_empty() {
-            tenure.start_task(&self.app, &self.settings, target, confirmed_head);
+            tenure.start_task(&self.app, &self.settings, target.patient(), confirmed_head);
         }
         Ok(())
+    }
+
+    /// `None` while the last upload of the previous leader may still prevent a gap, as in a rolling restart.
+    async fn begin_tenure(
+        &mut self,
+        target: &Target,
+        now: Confirmed,
+        is_last: bool,
+    ) -> Result<Option<Tenure>, TargetError> {
+        // A new directory can be listed only after the check has created it.
+        drop(timeout_at(Instant::now() + POLL_INTERVAL, self.checks.join_next()).await);
+        let cluster = &self.app.cluster;
+        let mut writer =
+            Writer::begin(target.clone(), cluster.identity().cluster, cluster.journal(), now).await?;
+
+        if writer.new_gap.is_some() && !is_last {
+            self.gap_seen.take_if(|(term, _)| *term != now.term);
+            let (_, since) = self.gap_seen.get_or_insert((now.term, Instant::now()));
+            if since.elapsed() < UPLOAD_INTERVAL {
+                return Ok(None);
+            }
+        }
+
+        writer.origin.restored_from =
+            writer.origin.restored_from.or_else(|| Predecessor::find(&cluster.view()));
+        Ok(Some(Tenure::new(writer)))
     }
 
     /// The rows to store, if this node is the leader. Ends the tenure of an earlier term.

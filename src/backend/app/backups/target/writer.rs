@@ -2,14 +2,13 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use conclave_cluster::state::{Change, Journal};
 use conclave_cluster::{ClusterId, LogTime};
 
-use super::format::{self, Head, Segment, Span, head_name, segment_name};
-use super::{FullBackup, Point, Target, TargetCounters, TargetError, hedge, run_blocking};
+use super::format::{self, Head, NumberedHead, Segment, Span, first_head_name, head_name, segment_name};
+use super::{FullBackup, HistoryOrigin, Point, Target, TargetCounters, TargetError, run_blocking};
 use crate::auth::mint::Mint;
 use crate::domain::Action;
 use crate::domain::restore::RestoreCommand;
@@ -20,6 +19,11 @@ pub(super) struct Writer {
     journal: Journal,
     /// Names only objects that are stored.
     pub(super) head: Head,
+    pub(super) origin: HistoryOrigin,
+    /// Until it is stored.
+    first_head: Option<Bytes>,
+    /// Each attempt has its own number, because a failed one may still arrive.
+    pub(super) heads_begun: u64,
     /// The `complete_at` of the stored head; `None` if more than that has changed since.
     stored_at: Option<LogTime>,
     /// A failed request may still arrive, so a retry must send the same bytes.
@@ -61,9 +65,12 @@ impl Writer {
         let is_in_journal = |end: Point| journal.read(end, now.point.revision, 0).is_some();
         let oldest_known = journal.start().revision.min(now.point.revision);
         let parent =
-            heads.readable.into_iter().enumerate().find(|(_, head)| {
+            heads.readable.iter().cloned().enumerate().find(|(_, head)| {
                 is_in_journal(head.current.end) || head.current.end.revision < oldest_known
             });
+        if !parent.as_ref().is_some_and(|(_, head)| is_in_journal(head.current.end)) {
+            heads.check_settled()?;
+        }
 
         let mut new_gap = None;
         let head = if let Some((rank, mut head)) = parent {
@@ -92,10 +99,15 @@ impl Writer {
                 bypassed,
             }
         };
+
+        let first_head = format::seal(&first_head_name(cluster, timeline), &head, &*target.keys)?;
         Ok(Self {
             target,
             journal,
             head,
+            origin: heads.origin,
+            first_head: Some(first_head),
+            heads_begun: 0,
             stored_at: None,
             pending: None,
             newly_stored: None,
@@ -107,8 +119,12 @@ impl Writer {
     /// Stores the changes up to `now`, or records a gap if the journal has dropped some.
     pub(super) async fn store_log(&mut self, now: Confirmed) -> Result<(), TargetError> {
         // A segment without a head would look like damage.
-        if self.head.current.next_segment == 0 {
-            self.store_head().await?;
+        if let Some(bytes) = self.first_head.clone() {
+            self.target
+                .storage
+                .put(&first_head_name(self.head.cluster, self.head.current.timeline), bytes)
+                .await?;
+            self.first_head = None;
         }
 
         loop {
@@ -140,14 +156,16 @@ impl Writer {
             return Ok(());
         }
 
-        let name = head_name(self.head.cluster, timeline);
-        let bytes = format::seal(&name, &self.head, &*self.target.keys)?;
+        self.heads_begun += 1;
+        let name = head_name(self.head.cluster, timeline, self.heads_begun);
+        let numbered = NumberedHead { head: self.head.clone(), origin: self.origin.clone() };
+        let bytes = format::seal(&name, &numbered, &*self.target.keys)?;
         let length = bytes.len() as u64;
-        self.put(&name, &bytes).await?;
+        self.target.storage.put(&name, bytes).await?;
 
         self.counters.bytes += length;
         self.stored_at = Some(complete_at);
-        self.newly_stored = Some(self.head.clone());
+        self.newly_stored = Some(numbered.head);
         Ok(())
     }
 
@@ -176,14 +194,9 @@ impl Writer {
         &mut self.head
     }
 
-    async fn put(&self, name: &str, bytes: &Bytes) -> Result<(), TargetError> {
-        let delay = HEDGE_DELAY + Duration::from_secs(bytes.len() as u64 / SLOW_BYTES_PER_SECOND);
-        Ok(hedge(delay, || self.target.storage.put(name, bytes.clone())).await?)
-    }
-
     async fn store_pending(&mut self) -> Result<(), TargetError> {
         if let Some(segment) = &self.pending {
-            self.put(&segment.name, &segment.bytes).await?;
+            self.target.storage.put(&segment.name, segment.bytes.clone()).await?;
         }
         if let Some(segment) = self.pending.take() {
             self.counters.segments += 1;
@@ -231,6 +244,4 @@ fn restores_account(change: &Change) -> bool {
 }
 
 const SEGMENT_BYTES: usize = if cfg!(test) { 1 << 10 } else { 4 << 20 };
-const HEDGE_DELAY: Duration = Duration::from_secs(3);
-const SLOW_BYTES_PER_SECOND: u64 = 128 << 10;
 const HEARTBEAT_MS: u64 = 60_000;
