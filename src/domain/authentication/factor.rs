@@ -206,6 +206,11 @@ impl Factor {
             || matches!(&self.kind, FactorKind::Sms(phone) if phone.confirm_until.is_some())
     }
 
+    /// Whether it is a confirmed app or phone, a passkey or a security key.
+    pub(crate) fn is_mfa_method(&self) -> bool {
+        !self.is_waiting() && !self.is_recovery_codes()
+    }
+
     fn is_recovery_codes(&self) -> bool {
         matches!(self.kind, FactorKind::RecoveryCodes(_))
     }

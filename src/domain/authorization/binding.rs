@@ -139,6 +139,10 @@ impl BindingKey {
         Some(Self { grantee: Grantee::from_key(grantee)?, on, role })
     }
 
+    pub(crate) fn audit_target(&self) -> String {
+        format!("{} role/{} on {}", self.grantee, self.role, self.on.escaped())
+    }
+
     /// The key in an index: its first part, and then the key of the row.
     fn indexed(&self, by: &str) -> Vec<u8> {
         joined(by.as_bytes(), &self.to_bytes())
@@ -215,8 +219,7 @@ impl Rule for BindingCommand {
     }
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {
-        let BindingKey { grantee, on, role } = self.key();
-        let target = format!("{grantee} role/{role} on {}", on.escaped());
+        let target = self.key().audit_target();
         match self {
             Self::Create { .. } => ("binding.create", target),
             Self::Delete { .. } => ("binding.delete", target),

@@ -10,7 +10,7 @@
 //! | lost eligibility for an activated or requested group | [`Lapses`] |
 //! | lost access, or a tighter rule | [`Review`] |
 //! | a new end date of a membership | [`DatedMembers`] |
-//! | a new or removed member | [`members::find_unrecorded`] |
+//! | a new or removed member or MFA factor | [`members::find_unrecorded`] |
 //! | a new or removed grant | [`grantor::record`] |
 //! | a user who is no longer active, or is again; a changed SCIM link | [`StatusChanges`] |
 //! | a later end date of the caller | [`end_date::guard::check_own`] |
@@ -86,7 +86,7 @@ pub(crate) fn run<T>(
     if has_all_guards {
         end_date::guard::check_own(&diff, caller)?;
         let review = Review::of(&diff, at)?;
-        let records = members::find_unrecorded(&diff, revision)?;
+        let records = members::find_unrecorded(&diff, context.level, revision)?;
         let edges = Edges::of(&diff)?;
         let offboardings = StatusChanges::of(&diff, context.level, at)?;
         let dated = DatedMembers::of(&diff, context.level)?;
@@ -95,7 +95,7 @@ pub(crate) fn run<T>(
         dated.store(context)?;
         grantor::record(context, &edges, by)?;
         for record in records {
-            audit::append_beside(context, record.action, record.target, &record.cause)?;
+            audit::append_beside(context, record.action, record.target, &record.detail)?;
         }
         offboardings.store(context)?;
     }

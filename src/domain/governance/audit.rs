@@ -25,6 +25,7 @@ mod filter;
 pub(crate) mod in_files;
 pub mod released;
 pub mod retention;
+pub(crate) mod rights;
 pub mod search;
 #[cfg(test)]
 mod tests;

@@ -52,6 +52,7 @@
 //!   tables, until all have arrived. The keys in them do not contain the account, so a part cannot change another account.
 //!   An account with more than [`ROWS_AT_ONCE`] rows changes in steps instead, with the same result: see [`RestoreCommand`].
 
+pub(crate) mod changed_rights;
 mod end_dates;
 mod exemptions;
 mod issuer;
@@ -96,6 +97,7 @@ use crate::{
     AccountId, Actor, Context, Lifetime, Origin, Principal, Read, Rejection, Reply, RestoreId, Rows, Sealed,
     Timestamp, end_date, membership, node, openid, operator, provisioning, subject_key,
 };
+use changed_rights::ChangedRights;
 pub use issuer::{find_inherited_issuer, inherit_issuer};
 #[cfg(test)]
 pub(crate) use merge::Cursor;
@@ -487,16 +489,17 @@ fn merge_at_once(
     crate::audit::retention::pin(context)?;
     plan.prepare(context.rows, account)?;
 
-    merge::all_pages(context.rows, at, account, backup, &plan.mode)?;
-    crate::access_review::kept_out::spare_last_administrator(context.rows, backup, account)?
-        .commit(context.rows);
+    let mut rights = merge::all_pages(context.rows, at, account, backup, &plan.mode)?;
+    let spared = crate::access_review::kept_out::spare_last_administrator(context.rows, backup, account)?;
+    rights.add_pending(context.rows, account, &spared)?;
+    spared.commit(context.rows);
 
     let mut after = None;
     while let Some(last) = review_page(context, &plan.mode, after.as_deref())? {
         after = Some(last);
     }
 
-    conclude(context, &plan.mode)?;
+    conclude(context, &plan.mode, &rights)?;
     Ok(plan.mode)
 }
 
@@ -507,8 +510,8 @@ fn review_page(context: &mut Context<'_>, mode: &Mode, after: Option<&[u8]>) -> 
     guard::run(context, &Grantor::of(Source::System), |context| promotion::review_restored(context, after))
 }
 
-/// Gives the leader its work in the account, after all rows are merged and reviewed.
-fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
+/// Gives the leader its work in the account and records the changed rights, after all rows are merged and reviewed.
+fn conclude(context: &mut Context<'_>, mode: &Mode, rights: &ChangedRights) -> Result<(), Rejection> {
     let is_known = mode.is_known;
     if let Some(terms) = &mode.terms {
         if terms.is_foreign {
@@ -542,6 +545,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode) -> Result<(), Rejection> {
     end_date::note_work(context.rows, context.account)?;
     posix::restored(context.rows, context.account, is_known)?;
     expire_saml_requests(context.rows, context.account)?;
+    rights.record(context)?;
     // No session of a browser or an application is kept.
     openid::logout::notify(context, openid::logout::Scope::Account).map(drop)
 }

@@ -39,6 +39,7 @@ mod repair;
 pub(super) mod resources;
 pub(super) mod restores;
 mod rewinds;
+mod right_records;
 mod sessions;
 mod status_lists;
 mod step_up;

@@ -1,26 +1,23 @@
-//! Finds the changes of memberships about which a command has written no audit record.
-//!
-//! A deleted principal, group or role takes its memberships with it, and its own record says so.
+//! Finds the changes of memberships, bindings and MFA factors about which a command has written no audit record.
 
 use std::collections::BTreeSet;
 
-use super::Diff;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{Change, Diff};
+use crate::audit::rights::{RightChange, RightRecord};
 use crate::audit::{self, Trail};
+use crate::binding::Grantee;
 use crate::directory::MAX_MEMBER_CHANGES;
-use crate::rows::tables;
-use crate::{Principal, Rejection, Resource, group, membership, role};
+use crate::factor::Factor;
+use crate::rows::{Table, tables};
+use crate::{Principal, Rejection, level};
 
 pub(super) struct Record {
     pub(super) action: &'static str,
     pub(super) target: String,
-    /// The event of the command.
-    pub(super) cause: String,
-}
-
-/// A membership that has changed, with the record that would say so.
-struct Changed {
-    action: &'static str,
-    target: String,
+    pub(super) detail: String,
 }
 
 /// The audit records that a command has written.
@@ -35,21 +32,63 @@ struct Written {
 }
 
 /// The records that the command with this revision lacks.
-pub(super) fn find_unrecorded(diff: &Diff<'_>, revision: u64) -> Result<Vec<Record>, Rejection> {
-    if !diff.touches(&tables::GROUP_MEMBER) && !diff.touches(&tables::MEMBERSHIP) {
+pub(super) fn find_unrecorded(diff: &Diff<'_>, level: u32, revision: u64) -> Result<Vec<Record>, Rejection> {
+    let has_all_records = level >= level::RIGHT_RECORDS;
+    let changes = find_changes(diff, has_all_records)?;
+    if changes.is_empty() {
         return Ok(Vec::new());
     }
 
-    let Written { cause, records, summarized } = read_written(diff, revision)?;
-    let changed = find_changed(diff, &summarized)?;
-    // Only a large group that is emptied loses more. One record stands for them.
-    if changed.len() > MAX_MEMBER_CHANGES {
-        return Ok(Vec::new());
+    let written = read_written(diff, revision)?;
+    let mut due = Vec::new();
+    for change in changes {
+        let Some(record) = change.describe(diff.after, diff.account)? else { continue };
+        // Only commands of its own change the roles of a subject.
+        let is_of_subject = matches!(record.holder, Grantee::Principal(Principal::Subject(_)))
+            && change.table == tables::MEMBERSHIP.tag();
+        let is_summarized = !has_all_records && written.summarized.contains(&record.holder.to_string());
+        if !is_of_subject && !is_summarized {
+            due.push((change.is_gained, record));
+        }
     }
 
-    let missing =
-        changed.into_iter().filter(|one| !records.contains(&(one.action.to_owned(), one.target.clone())));
-    Ok(missing.map(|Changed { action, target }| Record { action, target, cause: cause.clone() }).collect())
+    // One record stands for a large group that is emptied. A grant must not hide among many others.
+    if due.len() > MAX_MEMBER_CHANGES {
+        due.retain(|(is_gained, _)| has_all_records && *is_gained);
+    }
+
+    let missing = due.into_iter().map(|(_, record)| record).filter(|record| !written.covers(record));
+    Ok(missing.map(|record| written.complete(record)).collect())
+}
+
+fn find_changes(diff: &Diff<'_>, has_all_records: bool) -> Result<Vec<RightChange>, Rejection> {
+    let mut changes = select(diff, &tables::GROUP_MEMBER, |row| Some(!row.is_removed()))?;
+    changes.extend(select(diff, &tables::MEMBERSHIP, |row| Some(!row.is_removed()))?);
+    if !has_all_records {
+        return Ok(changes);
+    }
+
+    changes.extend(select(diff, &tables::GROUP_CHILD, |row| Some(!row.is_removed()))?);
+    // A binding also ends with its resource or its date, and their records say so.
+    changes.extend(select(diff, &tables::BINDING, |row| row.is_added().then_some(true))?);
+    changes.extend(select(diff, &tables::FACTOR, |row| {
+        let [before, after] =
+            [&row.before, &row.after].map(|one| one.as_ref().is_some_and(Factor::is_mfa_method));
+        (before != after).then_some(after)
+    })?);
+    Ok(changes)
+}
+
+/// `is_gained` returns `None` for a row that requires no record.
+fn select<V: Serialize + DeserializeOwned>(
+    diff: &Diff<'_>,
+    table: &Table<V>,
+    is_gained: impl Fn(&Change<V>) -> Option<bool>,
+) -> Result<Vec<RightChange>, Rejection> {
+    let convert = |row: Change<V>| {
+        is_gained(&row).map(|is_gained| RightChange { table: table.tag(), key: row.key, is_gained })
+    };
+    Ok(diff.of(table)?.into_iter().filter_map(convert).collect())
 }
 
 fn read_written(diff: &Diff<'_>, revision: u64) -> Result<Written, Rejection> {
@@ -59,41 +98,30 @@ fn read_written(diff: &Diff<'_>, revision: u64) -> Result<Written, Rejection> {
         let Some(record) = record.filter(|record| record.revision == revision) else { break };
 
         written.cause.clone_from(&record.action);
-        if matches!(record.action.as_str(), "user.import" | "role.set") {
+        if matches!(record.action.as_str(), IMPORT | "role.set") {
             written.summarized.extend(record.target.rsplit(' ').next().map(str::to_owned));
-        } else {
-            written.records.insert((record.action, record.target));
         }
+        written.records.insert((record.action, record.target));
     }
     Ok(written)
 }
 
-fn find_changed(diff: &Diff<'_>, summarized: &BTreeSet<String>) -> Result<Vec<Changed>, Rejection> {
-    let (rows, account) = (diff.after, diff.account);
-    let needs_record = |member: &Principal| -> Result<bool, Rejection> {
-        Ok(!summarized.contains(&member.to_string()) && member.exists(rows, account)?)
-    };
-    let mut changed = Vec::new();
+const IMPORT: &str = "user.import";
 
-    for change in diff.of(&tables::GROUP_MEMBER)? {
-        let (id, member) = group::parse_member_key(&change.key)?;
-        if needs_record(&member)? && tables::GROUP.has(rows, account, id.uuid().as_bytes()) {
-            let action = if change.is_removed() { "group.remove-member" } else { "group.add-member" };
-            changed.push(Changed { action, target: format!("{} {member}", Resource::Group(id)) });
-        }
+impl Written {
+    fn has(&self, action: &str, target: &str) -> bool {
+        self.records.contains(&(action.to_owned(), target.to_owned()))
     }
 
-    for change in diff.of(&tables::MEMBERSHIP)? {
-        let (member, name) = membership::parse_key(&change.key)?;
-        // Records name a subject by its name, and only commands of its own change its roles.
-        if matches!(member, Principal::Subject(_)) || !needs_record(&member)? {
-            continue;
-        }
-        if !change.is_removed() {
-            changed.push(Changed { action: "role.assign", target: format!("role/{name} to {member}") });
-        } else if role::exists(rows, account, &name) {
-            changed.push(Changed { action: "role.unassign", target: format!("role/{name} from {member}") });
-        }
+    fn covers(&self, record: &RightRecord) -> bool {
+        self.has(record.action, &record.target)
+            || (record.action == "factor.add" && self.has("factor.confirm", &record.target))
+            || (record.action == "factor.remove" && self.has("factor.reset", &record.holder.to_string()))
     }
-    Ok(changed)
+
+    fn complete(&self, record: RightRecord) -> Record {
+        // A step of an import begins with whatever its files list first.
+        let cause = if self.has(IMPORT, &record.holder.to_string()) { IMPORT } else { &self.cause };
+        Record { detail: record.detail(cause).to_owned(), action: record.action, target: record.target }
+    }
 }

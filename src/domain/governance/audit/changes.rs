@@ -29,6 +29,8 @@ pub const BY_IDENTITY: &str = "identity";
 
 /// The cause of the applications and service accounts that an import creates.
 pub const BY_IMPORT: &str = "import";
+/// The cause of the rights that the restore of an account gives and removes.
+pub const BY_RESTORE: &str = "account.restore";
 
 /// The field by which the records of a creation and a deletion name their object.
 pub const NAME: &str = "name";
@@ -38,7 +40,7 @@ pub const HOST: &str = "host";
 /// What the `detail` of a record says.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// `scim` or `ldap`, if a directory has made the changes; or [`BY_INVITATION`], [`BY_IDENTITY`] or [`BY_IMPORT`].
+    /// `scim` or `ldap`, if a directory has made the changes; or [`BY_INVITATION`], [`BY_IDENTITY`], [`BY_IMPORT`] or [`BY_RESTORE`].
     pub cause: Option<&'static str>,
     pub changes: Vec<Change>,
     /// Whether the next record has more.

@@ -12,6 +12,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
+use super::changed_rights::ChangedRights;
 use super::end_dates::EndDates;
 use super::exemptions::Exemptions;
 use super::revoked::Revoked;
@@ -19,6 +20,7 @@ use super::terms::{ApiKeys, CopiedRows, RestoreOptions, Terms, copy_provider};
 use super::{TRAIL_TABLES, is_needed, is_of_api_keys, reopening};
 use crate::access_review::kept_out;
 use crate::account::{self, Account, Owner};
+use crate::audit::rights::RightChange;
 use crate::directory::restore::Sides;
 use crate::effective::grantor;
 use crate::factor::{Factor, FactorKind};
@@ -88,6 +90,7 @@ pub(super) struct Page {
     pub(super) rows: usize,
     /// `None` deletes the row.
     writes: Vec<(Vec<u8>, Value)>,
+    rights: Vec<RightChange>,
     next: Option<Cursor>,
 }
 
@@ -287,6 +290,8 @@ impl Merge<'_> {
         let exemptions = Exemptions::of_page(self.now, self.account, table.tag, known_keys)?;
         let has_removals = is_known && kept_out::has_any(self.now, self.account);
         let mut dropped_tokens = DroppedTokens::new(self.now, self.backup, self.account, self.at);
+        let records_rights = ChangedRights::are_recorded(self.now, mode)?;
+        let mut rights = Vec::new();
         for (key, mut row) in versions.into_iter().take(limit) {
             if let Some(mail) = decode(row.current.as_deref().filter(|_| table.tag == MAIL))? {
                 writes.push((tables::MAIL_DUE.key(&mail::due_key(self.account, &mail)), None));
@@ -333,6 +338,14 @@ impl Merge<'_> {
                 writes.push((reservation, Some(encode(&Some(owner))?)));
             }
 
+            if records_rights {
+                rights.extend(RightChange::of_row(
+                    (table.tag, rest),
+                    row.current.as_deref(),
+                    value.as_deref(),
+                )?);
+            }
+
             // An unchanged row keeps its revision.
             if value != row.current.or(ignored) {
                 writes.push((key.clone(), value));
@@ -350,7 +363,7 @@ impl Merge<'_> {
                 .filter(|next| *next > order(table.tag));
             later.min().map(|(_, table)| Cursor { table, after: None })
         };
-        Ok(Page { rows, writes, next })
+        Ok(Page { rows, writes, rights, next })
     }
 
     /// The restored value of the row under `rest`.
@@ -565,7 +578,10 @@ impl Versions {
 
 impl Page {
     /// Changes the rows. Returns where the next page begins, or `None` after the last one.
-    pub(super) fn write(self, rows: &mut dyn Rows) -> Option<Cursor> {
+    pub(super) fn write(self, rows: &mut dyn Rows, rights: &mut ChangedRights) -> Option<Cursor> {
+        for change in self.rights {
+            rights.add(change);
+        }
         for (key, value) in self.writes {
             match value {
                 Some(value) => rows.put(&key, &value),
@@ -647,13 +663,14 @@ pub(super) fn all_pages(
     account: AccountId,
     backup: &dyn Read,
     mode: &Mode,
-) -> Result<(), Rejection> {
+) -> Result<ChangedRights, Rejection> {
     const ROWS: usize = 10_000;
+    let mut rights = ChangedRights::default();
     let mut next = Some(Cursor::FIRST);
     while let Some(from) = next {
-        next = Merge { now: rows, at, account, backup }.page(mode, &from, ROWS)?.write(rows);
+        next = Merge { now: rows, at, account, backup }.page(mode, &from, ROWS)?.write(rows, &mut rights);
     }
-    Ok(())
+    Ok(rights)
 }
 
 pub(super) fn decode<V: DeserializeOwned>(value: Option<&[u8]>) -> Result<Option<V>, Rejection> {

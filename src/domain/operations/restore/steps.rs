@@ -14,6 +14,7 @@ use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
+use super::changed_rights::ChangedRights;
 use super::merge::{Cursor, Merge, Mode};
 use super::staged::{Staged, part_key};
 use super::terms::{RestoreOptions, Terms};
@@ -21,7 +22,7 @@ use super::{NewPart, WholeRestore, begin, begun, complete, conclude, finish_with
 use crate::access_review::kept_out;
 use crate::authority::{Me, system_only};
 use crate::leader_work::{self, Work};
-use crate::rows::{TableTag, Ungated, check_available, tables};
+use crate::rows::{TableTag, Ungated, added, check_available, tables};
 use crate::rule::{Callers, Effect, RESTORE, Rule, Spec};
 use crate::{
     AccountId, Action, Context, Origin, Read, Rejection, Reply, RestoreId, Rows, audit, level, user,
@@ -73,6 +74,9 @@ pub(crate) struct Progress {
     /// Whether the cluster had the account.
     pub(crate) is_known: bool,
     pub(crate) next: Cursor,
+    /// An empty list is not stored, so that older nodes write the same bytes.
+    #[serde(deserialize_with = "added", skip_serializing_if = "ChangedRights::is_empty")]
+    pub(crate) rights: ChangedRights,
 }
 
 /// In a [`Cursor`], in place of a table: all rows are merged, and the users are being reviewed.
@@ -215,9 +219,12 @@ fn commit(
     if let Some(terms) = &plan.mode.terms {
         tables::RESTORE_TERMS.put(context.rows, account.as_bytes(), terms)?;
     }
+    // A halted restore has changed rights too.
+    let halted = tables::RESTORE_PROGRESS.get(context.rows, account.as_bytes())?;
+    let rights = halted.map(|row| row.value.rights).unwrap_or_default();
     let (whole, origin) = (whole.clone(), context.origin.clone());
     let progress =
-        Progress { whole, origin, rows_per_step, is_known: plan.mode.is_known, next: Cursor::FIRST };
+        Progress { whole, origin, rows_per_step, is_known: plan.mode.is_known, next: Cursor::FIRST, rights };
     tables::RESTORE.delete(context.rows, account.as_bytes());
     tables::RESTORE_PROGRESS.put(context.rows, account.as_bytes(), &progress)?;
     leader_work::set(context.rows, account, Work::Restore, true)?;
@@ -248,7 +255,7 @@ pub(super) fn merge_next(context: &mut Context<'_>) -> Result<bool, Rejection> {
             merge.page(&mode, &progress.next, budget)
         })?;
         budget -= page.rows;
-        let Some(next) = page.write(context.rows) else {
+        let Some(next) = page.write(context.rows, &mut progress.rights) else {
             return finish(context, progress, &mode, None).map(|()| true);
         };
         progress.next = next;
@@ -260,7 +267,7 @@ pub(super) fn merge_next(context: &mut Context<'_>) -> Result<bool, Rejection> {
 /// Reviews the users that follow `after`, and ends the restore if they were the last.
 fn finish(
     context: &mut Context<'_>,
-    progress: Progress,
+    mut progress: Progress,
     mode: &Mode,
     after: Option<&[u8]>,
 ) -> Result<(), Rejection> {
@@ -274,6 +281,7 @@ fn finish(
         let spared = Staged::read(context.rows, account, progress.whole.parts, |backup| {
             kept_out::spare_last_administrator(context.rows, backup, account)
         })?;
+        progress.rights.add_pending(context.rows, account, &spared)?;
         spared.commit(context.rows);
     }
 
@@ -289,7 +297,7 @@ fn finish(
     if mode.terms.is_some() {
         tables::RESTORE_TERMS.delete(context.rows, account.as_bytes());
     }
-    conclude(context, mode)?;
+    conclude(context, mode, &progress.rights)?;
     record(context, progress.whole, mode)
 }
 

@@ -14,6 +14,7 @@ use crate::key::KeyState;
 use crate::level::LEVEL;
 use crate::membership::Membership;
 use crate::operator::Rights;
+use crate::restore::changed_rights::ChangedRights;
 use crate::restore::{ApiKeys, Cursor, Progress, Restore, RestorePart, Terms, WholeRestore};
 use crate::rows::{is_row, prefix_of, tables};
 use crate::testing::MemoryRows;
@@ -352,7 +353,14 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("RESTORE_PART", rows, text);
     let whole = WholeRestore { id: sample::restore(), parts: 300, rows: 301, backup: 302 };
     let next = Cursor { table: tables::USER.tag(), after: Some(b"key".to_vec()) };
-    let progress = Progress { whole, origin: sample::origin(), rows_per_step: 303, is_known: true, next };
+    let progress = Progress {
+        whole,
+        origin: sample::origin(),
+        rows_per_step: 303,
+        is_known: true,
+        next,
+        rights: ChangedRights::default(),
+    };
     tables::RESTORE_PROGRESS.put(rows, b"account", &progress).unwrap();
     put("RESTORE_PROGRESS", rows, text);
     let providers = vec![federation::provider().reference()];

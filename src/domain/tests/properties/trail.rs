@@ -36,7 +36,8 @@ const SIDE_EFFECTS: [&str; 9] = [
     "client.warn-credentials",
 ];
 
-const MEMBERSHIPS: [&str; 4] = ["role.assign", "role.unassign", "group.add-member", "group.remove-member"];
+const DERIVED: [&str; 5] =
+    ["factor.remove", "role.assign", "role.unassign", "group.add-member", "group.remove-member"];
 
 proptest! {
     #![proptest_config(config())]
@@ -85,8 +86,8 @@ proptest! {
             // Further records about users may follow the command's own one: see `events`.
             let mut names: Vec<_> = new.iter().map(|record| record.action.as_str()).collect();
             names.retain(|name| !SIDE_EFFECTS.contains(name));
-            // So may records about the members that it has changed.
-            let derived = new.iter().filter(|record| MEMBERSHIPS.contains(&record.action.as_str()) && record.detail == new[0].action);
+            // So may records about the members and factors that it has changed.
+            let derived = new.iter().filter(|record| DERIVED.contains(&record.action.as_str()) && record.detail == new[0].action);
             names.truncate(names.len() - derived.count());
             let others = names.iter().skip(1).filter(|name| !name.starts_with("user.")).count();
             let own = usize::from(!new.is_empty()) + others;

@@ -599,7 +599,8 @@ fn the_default_account_of_another_cluster_comes_whole() {
     assert_eq!(restore::find_pending(&new.rows, new.at).unwrap().paused_webhooks, 1);
 
     let records = audit::list(&new.rows, account, audit::Trail::Acts, 0, usize::MAX).unwrap();
-    assert_eq!(records.len() as u64, own_head + 2);
+    let rights = records.iter().filter(|record| record.detail == audit::changes::BY_RESTORE).count();
+    assert_eq!((records.len() - rights) as u64, own_head + 2);
     assert_eq!(audit::Chain { account, trail: audit::Trail::Acts }.first_break(0, [0; 32], &records), None);
 
     // From now on, the clusters have a common history.

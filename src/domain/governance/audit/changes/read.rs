@@ -1,8 +1,8 @@
 //! Reads the changes in a detail, also in those of earlier releases, which had no quotes.
 
 use super::{
-    ARROW, BY_IDENTITY, BY_IMPORT, BY_INVITATION, CONTINUED, Change, Changes, Difference, NONE, SEPARATOR,
-    is_plain_field,
+    ARROW, BY_IDENTITY, BY_IMPORT, BY_INVITATION, BY_RESTORE, CONTINUED, Change, Changes, Difference, NONE,
+    SEPARATOR, is_plain_field,
 };
 use crate::directory::CAUSES;
 
@@ -53,7 +53,7 @@ impl Reader<'_> {
         let (first, rest) = self.0.split_once("; ").unwrap_or((self.0, ""));
         let cause = CAUSES
             .into_iter()
-            .chain([BY_INVITATION, BY_IDENTITY, BY_IMPORT])
+            .chain([BY_INVITATION, BY_IDENTITY, BY_IMPORT, BY_RESTORE])
             .find(|cause| *cause == first)?;
         self.0 = rest;
         Some(cause)

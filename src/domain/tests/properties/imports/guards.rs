@@ -56,3 +56,22 @@ fn the_audit_record_of_a_new_user_names_its_roles_and_groups() {
     let record = records.iter().find(|record| record.action == "user.import").unwrap();
     assert!(record.detail.ends_with(&format!("roles: {}; groups: Finance", role(2))), "{record:?}");
 }
+
+#[test]
+fn each_role_and_group_of_a_new_user_has_a_record() {
+    let mut world = World::new();
+    world.must(account(0), &Actor::System, create_group("Finance"));
+
+    let groups = vec![Label::parse("Finance").unwrap()];
+    world.update_with(ImportedUser { roles: vec![role(2)], groups, ..registered(1) });
+
+    let records = audit::list(&world.rows, account(0), Trail::Acts, 0, usize::MAX).unwrap();
+    let caused = records.iter().filter(|record| record.detail == "user.import");
+    assert_eq!(
+        caused.map(|record| format!("{} {}", record.action, record.target)).collect::<Vec<_>>(),
+        [
+            format!("group.add-member group/{} user/{IMPORTED}", group(0)),
+            format!("role.assign role/{} to user/{IMPORTED}", role(2)),
+        ]
+    );
+}
