@@ -9,11 +9,12 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
 
+use crate::app::audit_polls::Interruption;
 use crate::app::record::{LogName, hex};
 use crate::app::webhooks::{Content, Event};
 use crate::domain::access_policy::report::{PolicyDetail, REPORTED};
 use crate::domain::audit::AuditRecord;
-use crate::domain::{AccountId, Rejection};
+use crate::domain::{AccountId, Rejection, Timestamp};
 use crate::event_format::view_name;
 use crate::sentence::names::Names;
 use crate::sentence::{Sentence, changes, phrases};
@@ -48,7 +49,7 @@ impl OcsfEvent {
             "time": record.at.0,
             "message": sentence.text(),
             "count": (record.count > 1).then_some(record.count),
-            "metadata": write_metadata(account, log, &uid, &record.action, Some(record)),
+            "metadata": write_metadata(account, log, &uid, &record.action, Some(record.sequence)),
             "unmapped": {
                 "target": record.target,
                 "detail": record.detail,
@@ -66,12 +67,25 @@ impl OcsfEvent {
 
     /// The same for what a webhook sends, which may be a `gap` or a `reset`.
     pub fn of_delivery(names: &Names<'_>, account: AccountId, delivery: &Event) -> Result<Self, Rejection> {
-        let (kind, at, data) = match &delivery.content {
-            Content::Record(record) => return Self::new(names, account, delivery.log, record),
-            Content::Notice { kind, at, data } => (*kind, *at, data),
+        match &delivery.content {
+            Content::Record(record) => Self::new(names, account, delivery.log, record),
+            Content::Notice { .. } => Ok(Self::of_notice(account, delivery, None)),
+        }
+    }
+
+    /// The same `gap` or `reset` for a page. Its sequence number takes a client that polls with `after` to the right record.
+    pub fn of_poll(account: AccountId, log: LogName, by: Interruption, now: Timestamp) -> Self {
+        let notice = match by {
+            Interruption::Reset { after, at } => Event::reset(account, log, after, at),
+            Interruption::Gap { after, oldest } => Event::gap(account, log, after, oldest, now),
         };
+        Self::of_notice(account, &notice, Some(by.continues_after()))
+    }
+
+    fn of_notice(account: AccountId, delivery: &Event, sequence: Option<u64>) -> Self {
+        let Content::Notice { kind, at, data } = &delivery.content else { return Self::default() };
         let message =
-            if kind == "gap" { "Events are missing" } else { "The cluster was restored or recovered" };
+            if *kind == "gap" { "Events are missing" } else { "The cluster was restored or recovered" };
 
         let mut event = Self::default();
         event.add(Activity::other(Class::EntityManagement, kind).attributes());
@@ -81,10 +95,10 @@ impl OcsfEvent {
             "severity_id": 3,
             "severity": "Medium",
             "entity": {"type": "audit", "name": delivery.log.text()},
-            "metadata": write_metadata(account, delivery.log, &delivery.id, kind, None),
+            "metadata": write_metadata(account, delivery.log, &delivery.id, kind, sequence),
             "unmapped": data,
         }));
-        Ok(event)
+        event
     }
 
     fn add(&mut self, mut attributes: Value) {
@@ -95,13 +109,7 @@ impl OcsfEvent {
     }
 }
 
-fn write_metadata(
-    account: AccountId,
-    log: LogName,
-    uid: &str,
-    code: &str,
-    record: Option<&AuditRecord>,
-) -> Value {
+fn write_metadata(account: AccountId, log: LogName, uid: &str, code: &str, sequence: Option<u64>) -> Value {
     json!({
         "version": VERSION,
         "product": {"name": PRODUCT, "vendor_name": PRODUCT},
@@ -111,7 +119,7 @@ fn write_metadata(
         "tenant_uid": account.to_string(),
         "event_code": code,
         "log_name": log.text(),
-        "sequence": record.map(|record| record.sequence),
+        "sequence": sequence,
     })
 }
 
@@ -122,6 +130,10 @@ fn write_outcome(class: Class, record: &AuditRecord, sentence: &Sentence) -> Val
     // A SIEM must count it neither as a successful authentication nor as a failed one.
     if record.action == REPORTED {
         return json!({"status_id": 99, "status": "Report-only", "status_detail": record.detail, "severity_id": 1, "severity": "Informational"});
+    }
+    // A restore can bring back any access, and not all of it has an event.
+    if matches!(record.action.as_str(), "account.restore" | "cluster.restore" | "cluster.recover") {
+        return json!({"status_id": 1, "status": "Success", "severity_id": 4, "severity": "High"});
     }
     if !sentence.is_failure {
         return json!({"status_id": 1, "status": "Success", "severity_id": 1, "severity": "Informational"});

@@ -183,6 +183,7 @@ async fn whoever_was_away_for_too_long_is_told_which_records_are_gone() {
     account.send(&client, 0, "PATCH", "/settings", retention).await.is(200);
     let known = account.ask(&client, 0, "GET", "/audit").await.is(200);
     let last = format!("1-{}", &known.items()[0]["hash"].as_str().unwrap()[..8]);
+    let first = account.ask(&client, 0, "GET", "/audit?limit=1").await.is(200);
 
     clock.pass(Duration::from_hours(8 * 24));
     let token = account.sign_in(&client, 0, &account.email, PASSWORD).await.is(200).text("access_token");
@@ -191,6 +192,11 @@ async fn whoever_was_away_for_too_long_is_told_which_records_are_gone() {
     let expected = json!({"after": 1, "oldest": next.data["sequence"]});
     assert_eq!((gap.name.as_str(), gap.data), ("gap", expected));
     assert_eq!(next.name, "");
+
+    let poll = account.at(&format!("/audit/ocsf?cursor={}", first.text("resume")));
+    let page = client.get(0, poll).by(&token).await.is(200);
+    assert_eq!(page.json["gap"], json!({"after": 1, "oldest": next.data["sequence"]}));
+    assert_eq!(page.items()[0]["metadata"]["event_code"], "gap");
     node.stop().await;
 }
 

@@ -9,6 +9,7 @@
 )]
 
 mod at_rest;
+mod audit_polls;
 mod backups;
 mod cli;
 mod clock;

@@ -104,8 +104,13 @@ impl Contract {
     }
 
     pub(crate) fn set_page_response<T: ToSchema>(&mut self) {
+        self.set_page_response_with::<T>(Page::<T>::schema());
+    }
+
+    /// The same for a page with further fields.
+    pub(crate) fn set_page_response_with<T: ToSchema>(&mut self, page: RefOr<Schema>) {
         self.add_schema::<T>();
-        let page = self.add_named_schema(&format!("{}Page", T::name()), Page::<T>::schema(), Vec::new());
+        let page = self.add_named_schema(&format!("{}Page", T::name()), page, Vec::new());
         self.set_response(StatusCode::OK, ResponseHeaders::Revision, vec![(JSON, page)]);
     }
 

@@ -1,5 +1,7 @@
 //! The audit logs, for callers with permission in an account, and for operators.
 
+mod page;
+
 use std::net::IpAddr;
 
 use conclave_cluster::state::View;
@@ -9,24 +11,27 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{Api, Call, Operation, not_named, route};
 use crate::access::Operator;
+use crate::app::audit_polls::{AuditPoll, Interruption, PollStart};
 use crate::app::permit::ReadAudit;
 use crate::app::record::{HeadView, LogName, RecordView, TrailName};
 use crate::app::{App, Caller};
 use crate::clock::{DATE_LENGTH, parse_rfc3339};
 use crate::domain::audit::search::{Found, Order, Pattern, Wanted, page};
-use crate::domain::audit::{self, Chain, Observation};
+use crate::domain::audit::{self, AuditRecord, Chain, Observation};
 use crate::domain::authority::permission;
 use crate::domain::named::{self, NotNamed};
 use crate::domain::user::deleted_logins;
 use crate::domain::{AccountId, Actor, Noun, Principal, Rejection, TimeRange, Timestamp, UserId, account};
 use crate::event_format::describe;
 use crate::fields::{PageSizeText, Rfc3339};
-use crate::handler::{Listed, Query, Shown};
+use crate::handler::{Query, Shown};
 use crate::http::problem::Problem;
 use crate::ocsf::OcsfEvent;
-use crate::reply::{self, Page, PageQuery};
+use crate::replica::Consistency;
+use crate::reply::{self, PageQuery};
 use crate::sentence::names::Names;
 use crate::signed::Reader;
+use page::{AuditListed, AuditPage};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -39,15 +44,15 @@ pub(super) fn operations() -> Vec<Operation> {
                  refreshes, the log has only the first of each day (UTC) and those from a new IP address or user \
                  agent (`session.refresh`). If records are lost on all nodes, a page ends before them, and the \
                  next page fails with status 410 and the code `records_lost`; `first` and `last` are the sequence \
-                 numbers of the lost records. Continue with `after`.",
+                 numbers of the lost records. Continue with `after`. To poll for new records, send `resume` as `cursor`.",
             ),
         route!(GET "/v1/accounts/{account}/audit/head" => show_head)
             .read("getAuditHead", "Shows the first and the last record of an audit log"),
         route!(GET "/v1/accounts/{account}/audit/ocsf" => list_ocsf)
             .read("listOcsfEvents", "Reads an audit log as OCSF events")
             .about(
-                "For a SIEM. The events have the names that you may read. To continue later, send the last \
-                 `metadata.sequence` as `after`. `raw` and `describe` have no effect.",
+                "For a SIEM. The events have the names that you may read. To poll for new events, send `resume` as \
+                 `cursor`. After a restore, or if records have expired, a page has only the event `reset` or `gap`. `raw` and `describe` have no effect.",
             ),
         route!(GET "/v1/cluster/audit/ocsf" => list_ocsf_for_operator)
             .read("listClusterOcsfEvents", "Reads an audit log as OCSF events, as an operator")
@@ -103,9 +108,9 @@ struct AuditQuery {
     /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
-    /// `next` from the previous page.
+    /// `next` or `resume` from the previous page.
     cursor: Option<String>,
-    /// Instead of a cursor: the sequence number of the last record that you have.
+    /// Instead of a cursor: the sequence number of the last record that you have. It does not always detect a restore.
     after: Option<u64>,
 }
 
@@ -151,9 +156,9 @@ struct OperatorAuditQuery {
     /// The page size: 1 to 200, by default 50.
     #[param(value_type = Option<PageSizeText>)]
     limit: Option<String>,
-    /// `next` from the previous page.
+    /// `next` or `resume` from the previous page.
     cursor: Option<String>,
-    /// Instead of a cursor: the sequence number of the last record that you have.
+    /// Instead of a cursor: the sequence number of the last record that you have. It does not always detect a restore.
     after: Option<u64>,
 }
 
@@ -222,8 +227,8 @@ async fn list(
     api: &Api,
     call: &Call,
     query: Query<'_, AuditQuery>,
-) -> Result<Listed<RecordView>, Problem> {
-    read_as_caller(by, api, call, query, AuditQuery::write_records).await
+) -> Result<AuditListed<RecordView>, Problem> {
+    read_as_caller(by, api, call, query).await
 }
 
 async fn list_ocsf(
@@ -231,17 +236,16 @@ async fn list_ocsf(
     api: &Api,
     call: &Call,
     query: Query<'_, AuditQuery>,
-) -> Result<Listed<OcsfEvent>, Problem> {
-    read_as_caller(by, api, call, query, AuditQuery::write_ocsf).await
+) -> Result<AuditListed<OcsfEvent>, Problem> {
+    read_as_caller(by, api, call, query).await
 }
 
-async fn read_as_caller<T: Serialize>(
+async fn read_as_caller<T: Item>(
     by: Reader<ReadAudit>,
     api: &Api,
     call: &Call,
     query: Query<'_, AuditQuery>,
-    write: WritePage<T>,
-) -> Result<Listed<T>, Problem> {
+) -> Result<AuditListed<T>, Problem> {
     let Reader { signed, permit } = &by;
     let query = query.parse()?;
     let parsed = query.validate()?;
@@ -252,10 +256,10 @@ async fn read_as_caller<T: Serialize>(
         caller: Some(&signed.caller),
         deadline: call.context.deadline,
     };
-    let found = query.find(api, &context, &parsed).await?;
+    let page = query.read(api, call, &context, &parsed).await?;
 
     api.saw(call, signed.caller.asks(), "audit.read", query.trail().text().to_owned(), true);
-    Ok(Listed::new(signed.rows.revision(), &write(&query, &context, found)?))
+    Ok(AuditListed::new(signed.rows.revision(), &page))
 }
 
 async fn show_head(by: Reader<ReadAudit>, query: Query<'_, HeadQuery>) -> Result<Shown<HeadView>, Problem> {
@@ -270,8 +274,8 @@ async fn list_for_operator(
     api: &Api,
     call: &Call,
     query: Query<'_, OperatorAuditQuery>,
-) -> Result<Listed<RecordView>, Problem> {
-    read_as_operator(api, call, query, AuditQuery::write_records).await
+) -> Result<AuditListed<RecordView>, Problem> {
+    read_as_operator(api, call, query).await
 }
 
 async fn list_ocsf_for_operator(
@@ -279,27 +283,26 @@ async fn list_ocsf_for_operator(
     api: &Api,
     call: &Call,
     query: Query<'_, OperatorAuditQuery>,
-) -> Result<Listed<OcsfEvent>, Problem> {
-    read_as_operator(api, call, query, AuditQuery::write_ocsf).await
+) -> Result<AuditListed<OcsfEvent>, Problem> {
+    read_as_operator(api, call, query).await
 }
 
-async fn read_as_operator<T: Serialize>(
+async fn read_as_operator<T: Item>(
     api: &Api,
     call: &Call,
     query: Query<'_, OperatorAuditQuery>,
-    write: WritePage<T>,
-) -> Result<Listed<T>, Problem> {
+) -> Result<AuditListed<T>, Problem> {
     let (account, query) = query.parse()?.split();
     let parsed = query.validate()?;
 
     let rows = api.app.view(call.consistency()?, call.context.deadline).await?;
     let account = existing(&rows, account.as_deref())?;
     let context = QueryContext { rows: &rows, account, caller: None, deadline: call.context.deadline };
-    let found = query.find(api, &context, &parsed).await?;
+    let page = query.read(api, call, &context, &parsed).await?;
 
     let seen = call.seen(Actor::System, "audit.read", query.trail().text().to_owned(), true);
     api.app.observe(account, Observation { detail: "by an operator".to_owned(), ..seen });
-    Ok(Listed::new(rows.revision(), &write(&query, &context, found)?))
+    Ok(AuditListed::new(rows.revision(), &page))
 }
 
 async fn show_head_for_operator(
@@ -333,7 +336,7 @@ struct ParsedQuery {
     since: Option<Timestamp>,
     until: Option<Timestamp>,
     order: Order,
-    after: Option<u64>,
+    start: Option<PollStart>,
     limit: usize,
 }
 
@@ -345,8 +348,17 @@ struct QueryContext<'r> {
     deadline: Instant,
 }
 
-/// Writes the records that a query has found, in one format.
-type WritePage<T> = fn(&AuditQuery, &QueryContext<'_>, Found) -> Result<Page<T>, Rejection>;
+/// The items of a page, in one format.
+trait Item: Serialize + Sized {
+    fn of_records(
+        query: &AuditQuery,
+        context: &QueryContext<'_>,
+        records: Vec<AuditRecord>,
+    ) -> Result<Vec<Self>, Rejection>;
+
+    /// `None` if the format has only records.
+    fn of_interruption(poll: &AuditPoll<'_>, by: Interruption) -> Option<Self>;
+}
 
 impl AuditQuery {
     fn trail(&self) -> LogName {
@@ -373,8 +385,45 @@ impl AuditQuery {
                 OrderName::Asc => Order::OldestFirst,
                 OrderName::Desc => Order::NewestFirst,
             },
-            after: cursor.or(self.after),
+            start: cursor.or(self.after.map(PollStart::Sequence)),
             limit: paging.limit()?,
+        })
+    }
+
+    async fn read<T: Item>(
+        &self,
+        api: &Api,
+        call: &Call,
+        context: &QueryContext<'_>,
+        parsed: &ParsedQuery,
+    ) -> Result<AuditPage<T>, Problem> {
+        let QueryContext { rows, account, deadline, .. } = *context;
+        let is_current = matches!(call.consistency()?, Consistency::Linearizable | Consistency::Acknowledged);
+        let poll = AuditPoll { app: &api.app, rows, account, log: self.trail(), is_current, deadline };
+        let is_poll = parsed.order == Order::OldestFirst && parsed.until.is_none();
+
+        if let Some(start) = parsed.start.filter(|_| is_poll)
+            && let Some(by) = poll.check(start).await?
+        {
+            let resume = reply::cursor(poll.cursor_at(by.continues_after()).await?);
+            return Ok(AuditPage::interrupted(by, Vec::from_iter(T::of_interruption(&poll, by)), resume));
+        }
+
+        let Found { records, next } = self.find(api, context, parsed).await?;
+        let reached = next.unwrap_or(self.trail().head(rows, account)?.sequence);
+        let resume = match parsed.start {
+            _ if !is_poll => None,
+            // The client is ahead of a stale read.
+            Some(start @ PollStart::Cursor(cursor)) if start.sequence() > reached => Some(cursor),
+            Some(_) | None => Some(poll.cursor_at(reached).await?),
+        };
+
+        Ok(AuditPage {
+            items: T::of_records(self, context, records)?,
+            next: next.map(reply::cursor),
+            resume: resume.map(reply::cursor),
+            reset: None,
+            gap: None,
         })
     }
 
@@ -403,39 +452,57 @@ impl AuditQuery {
             Wanted { involves, ..filters.wanted(&api.app, rows, account, caller.map(Caller::principal))? };
 
         let head = self.trail().head(rows, account)?;
-        let (at, limit) = ((parsed.order, parsed.after), parsed.limit);
+        let (at, limit) = ((parsed.order, parsed.start.map(PollStart::sequence)), parsed.limit);
         let read = api.app.read_log(rows, account, self.trail(), deadline, move |records| {
             page(records, &head, &wanted, at, limit)
         });
         Ok(read.await?)
     }
+}
 
-    fn write_records(&self, context: &QueryContext<'_>, found: Found) -> Result<Page<RecordView>, Rejection> {
+impl Item for RecordView {
+    fn of_records(
+        query: &AuditQuery,
+        context: &QueryContext<'_>,
+        records: Vec<AuditRecord>,
+    ) -> Result<Vec<Self>, Rejection> {
         let QueryContext { rows, account, caller, .. } = *context;
-        let viewer = caller.filter(|_| self.describe == Some(true));
+        let viewer = caller.filter(|_| query.describe == Some(true));
         let names = viewer.map(|viewer| Names::new(rows, account, viewer)).transpose()?;
         let chain =
-            self.trail().trail().filter(|_| self.raw == Some(true)).map(|trail| Chain { account, trail });
+            query.trail().trail().filter(|_| query.raw == Some(true)).map(|trail| Chain { account, trail });
 
         let mut items = Vec::new();
-        for record in found.records {
-            let hashed = chain.and_then(|chain| RecordView::whole(chain, record.clone()).hashed);
+        for record in records {
+            let hashed = chain.and_then(|chain| Self::whole(chain, record.clone()).hashed);
             let view = match &names {
                 Some(names) => describe(names, record)?,
-                None => RecordView::new(record),
+                None => Self::new(record),
             };
-            items.push(RecordView { hashed, ..view });
+            items.push(Self { hashed, ..view });
         }
-        Ok(Page { items, next: found.next.map(reply::cursor) })
+        Ok(items)
     }
 
-    fn write_ocsf(&self, context: &QueryContext<'_>, found: Found) -> Result<Page<OcsfEvent>, Rejection> {
+    fn of_interruption(_: &AuditPoll<'_>, _: Interruption) -> Option<Self> {
+        None
+    }
+}
+
+impl Item for OcsfEvent {
+    fn of_records(
+        query: &AuditQuery,
+        context: &QueryContext<'_>,
+        records: Vec<AuditRecord>,
+    ) -> Result<Vec<Self>, Rejection> {
         let QueryContext { rows, account, caller, .. } = *context;
         let names = Names::of_reader(rows, account, caller)?;
 
-        let items =
-            found.records.into_iter().map(|record| OcsfEvent::new(&names, account, self.trail(), &record));
-        Ok(Page { items: items.collect::<Result<_, _>>()?, next: found.next.map(reply::cursor) })
+        records.iter().map(|record| Self::new(&names, account, query.trail(), record)).collect()
+    }
+
+    fn of_interruption(poll: &AuditPoll<'_>, by: Interruption) -> Option<Self> {
+        Some(Self::of_poll(poll.account, poll.log, by, poll.app.now(poll.rows)))
     }
 }
 

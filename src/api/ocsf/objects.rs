@@ -10,10 +10,11 @@ use crate::domain::Actor;
 use crate::domain::access_policy::report::PolicyDetail;
 use crate::domain::alert::{attempt, parse_detail};
 use crate::domain::audit::AuditRecord;
+use crate::domain::audit::changes::{Changes, Difference};
 use crate::event_format::view_name;
 use crate::events;
-use crate::sentence::Sentence;
 use crate::sentence::names::{Kind, Name, id_in};
+use crate::sentence::{Sentence, phrases};
 
 /// A record with its names. The methods write `null` for what is unknown.
 pub(super) struct Objects<'r> {
@@ -26,10 +27,37 @@ impl<'r> Objects<'r> {
     /// The activity, and the attributes of its class.
     pub(super) fn classify(&self) -> (Activity<'r>, Value) {
         let action = self.record.action.as_str();
-        Activity::list(action, &self.record.detail)
+        Activity::list(self.effective_action(), &self.record.detail)
             .into_iter()
             .find_map(|activity| Some((activity, self.of_class(activity.class)?)))
             .unwrap_or_else(|| (Activity::of_entity(action), self.entity()))
+    }
+
+    /// The event type that says what has happened, for those that stand for several activities.
+    fn effective_action(&self) -> &'r str {
+        match self.record.action.as_str() {
+            "user.set-password" if self.is_password_reset() => "password-reset.complete",
+            "role.set" if self.only_removed_roles().is_some() => "role.unassign",
+            other => other,
+        }
+    }
+
+    /// Whether the new password was set without the old one. Of an import or an LDAP server, that is unknown.
+    fn is_password_reset(&self) -> bool {
+        let AuditRecord { by, target, detail, .. } = self.record;
+        match (detail.as_str(), by) {
+            ("password-reset.complete" | "recovery.complete", _) => true,
+            ("import" | "ldap", _) | (_, Actor::Anonymous) => false,
+            (_, Actor::SignedIn { principal, .. }) => principal.to_string() != *target,
+            (_, Actor::System | Actor::KeyHolder(_)) => true,
+        }
+    }
+
+    /// The roles that a `role.set` has removed, if it has assigned none.
+    fn only_removed_roles(&self) -> Option<&'r [String]> {
+        let Changes { changes, is_continued, .. } = &self.sentence.changes;
+        let Difference::List { added, removed } = &changes.first()?.difference else { return None };
+        (self.record.action == "role.set" && added.is_empty() && !is_continued).then_some(removed.as_slice())
     }
 
     pub(super) fn request(&self) -> Value {
@@ -78,7 +106,9 @@ impl<'r> Objects<'r> {
             Some(client) => json!({"uid": client.id, "name": client.text}),
             None => json!({"name": PRODUCT}),
         };
-        json!({"user": user, "service": service, "session": session})
+        let is_sign_in = self.record.action == "session.open" && self.record.success;
+        let is_mfa = phrases::is_mfa(&self.record.detail).filter(|_| is_sign_in);
+        json!({"user": user, "service": service, "session": session, "is_mfa": is_mfa})
     }
 
     fn finding(&self) -> Value {
@@ -147,6 +177,9 @@ impl<'r> Objects<'r> {
     fn privileges(&self) -> Vec<&'r str> {
         if self.record.action.starts_with("operator.") {
             return vec!["operator"];
+        }
+        if let Some(removed) = self.only_removed_roles() {
+            return removed.iter().map(String::as_str).collect();
         }
         self.sentence
             .targets

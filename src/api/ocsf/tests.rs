@@ -7,7 +7,7 @@ use conclave_cluster::state::{Limits, State};
 
 use super::classes::{ACTIVITIES, is_match};
 use super::*;
-use crate::domain::{Actor, Origin, Timestamp};
+use crate::domain::{Actor, Origin, Principal, SessionId, UserId};
 use crate::events;
 
 const ACCOUNT: AccountId = AccountId::DEFAULT;
@@ -43,6 +43,7 @@ fn convert(record: AuditRecord) -> Value {
 #[test]
 fn every_event_type_has_a_validated_shape() {
     let mut all = vec![deliver(&Event::gap(ACCOUNT, LogName::Denials, 1, 3, Timestamp(1_000)))];
+    all.push(convert(AuditRecord { detail: "passkey".to_owned(), ..record("session.open", "user/ID") }));
     for event in events::all() {
         let usual = convert(record(event.name, event.target));
         assert!(
@@ -114,6 +115,66 @@ fn a_passkey_needs_no_confirmation() {
     let detail = crate::domain::audit::ACTIVE_FACTOR.to_owned();
     let event = convert(AuditRecord { detail, ..record("factor.add", "user/u factor/f") });
     assert_eq!(event["type_uid"], 300_110);
+}
+
+#[test]
+fn a_sign_in_says_whether_it_had_mfa() {
+    for (detail, expected) in [
+        ("password", json!(false)),
+        ("code from a mail", json!(false)),
+        ("remembered device", json!(false)),
+        ("authenticator app", json!(true)),
+        ("code from a mail and second factor", json!(true)),
+        ("passkey", json!(true)),
+        ("identity provider okta and SMS code", json!(true)),
+        ("identity provider okta and remembered device", json!(false)),
+        ("identity provider okta", Value::Null),
+        ("", Value::Null),
+    ] {
+        let event = convert(AuditRecord { detail: detail.to_owned(), ..record("session.open", "user/u") });
+        assert_eq!(event["is_mfa"], expected, "{detail}");
+    }
+}
+
+#[test]
+fn a_password_that_somebody_else_sets_is_reset() {
+    let user = |number| Principal::User(UserId::new(uuid::Uuid::from_u128(number)));
+    let by = |number| Actor::SignedIn { principal: user(number), session: SessionId::new(uuid::Uuid::nil()) };
+
+    for (by, detail, type_uid) in [
+        (by(1), "", 300_103),
+        (by(2), "", 300_104),
+        (Actor::System, "", 300_104),
+        (Actor::Anonymous, "password-reset.complete", 300_104),
+        (by(2), "import", 300_103),
+        (Actor::System, "ldap", 300_103),
+    ] {
+        let set = AuditRecord {
+            by,
+            detail: detail.to_owned(),
+            ..record("user.set-password", &user(1).to_string())
+        };
+        assert_eq!(convert(set.clone())["type_uid"], type_uid, "{set:?}");
+    }
+}
+
+#[test]
+fn replacing_roles_with_fewer_revokes_privileges() {
+    for (detail, type_uid, privileges) in
+        [("-admin", 300_502, "admin"), ("+editor -admin", 300_501, "editor")]
+    {
+        let event =
+            convert(AuditRecord { detail: detail.to_owned(), ..record("role.set", "role/editor to user/u") });
+        assert_eq!(event["type_uid"], type_uid, "{detail}");
+        assert_eq!(event["privileges"], json!([privileges]), "{detail}");
+    }
+}
+
+#[test]
+fn a_restore_has_a_high_severity() {
+    for action in ["account.restore", "cluster.restore", "cluster.recover"] {
+        assert_eq!(convert(record(action, ""))["severity"], "High", "{action}");
+    }
 }
 
 #[test]

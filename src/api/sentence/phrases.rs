@@ -98,6 +98,18 @@ pub fn method(detail: &str) -> Option<(&'static str, &'static str)> {
     })
 }
 
+/// Whether a sign-in with this method has verified a second factor. `None` if an identity provider may have done so.
+pub fn is_mfa(detail: &str) -> Option<bool> {
+    const REMEMBERED: &str = "remembered device";
+    if let Some((_, second)) = parse_detail(detail) {
+        return second.map(|second| second != REMEMBERED);
+    }
+
+    let is_single =
+        matches!(detail, "password" | "code from a mail" | "API key" | "sign-in link" | REMEMBERED);
+    method(detail).map(|_| !is_single)
+}
+
 /// Why a sign-in failed. Stored details keep their wording, so this translates them.
 pub fn reason(detail: &str) -> &str {
     match detail.split(';').next().unwrap_or_default() {

@@ -186,7 +186,7 @@ impl App {
     }
 
     /// Whether the log has the record, or had it before it was deleted for its age.
-    async fn has_had(
+    pub(super) async fn has_had(
         &self,
         rows: &View,
         account: AccountId,
@@ -330,12 +330,12 @@ impl<T: Send> Feed<T> {
                     Some(format) => format(&rows, &self.subscription, records.collect())?,
                     None => records.map(|record| Event::Record(Box::new(record))).collect(),
                 };
-                let at = found.next.map_or(end, |sequence| Position { sequence, hash: None });
+                let at = found.next.map_or(end, Position::bare);
                 Ok((events, at))
             }
             Err(Failure::RecordsLost { last, .. }) => {
                 let gap = Event::Gap { after, oldest: last + 1 };
-                Ok((vec![gap], Position { sequence: last, hash: None }))
+                Ok((vec![gap], Position::bare(last)))
             }
             Err(failure) => Err(failure),
         }
@@ -391,6 +391,18 @@ impl Listener {
 impl Position {
     fn new(sequence: u64, hash: &[u8; 32]) -> Self {
         Self { sequence, hash: hash.first_chunk().map(|first| u32::from_be_bytes(*first)) }
+    }
+
+    pub(super) const fn bare(sequence: u64) -> Self {
+        Self { sequence, hash: None }
+    }
+
+    pub(super) const fn sequence(self) -> u64 {
+        self.sequence
+    }
+
+    pub(super) const fn has_hash(self) -> bool {
+        self.hash.is_some()
     }
 
     /// The newest record of a log.

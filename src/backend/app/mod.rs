@@ -18,6 +18,7 @@ pub mod accounts;
 mod acknowledged;
 pub mod administration;
 pub mod admit;
+pub mod audit_polls;
 pub mod backups;
 pub mod bootstrap;
 mod cache;

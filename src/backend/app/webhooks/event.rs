@@ -52,9 +52,9 @@ impl Event {
     }
 
     /// The cluster was restored or recovered. Events after the record `after` may describe changes that are lost.
-    pub(super) fn reset(account: AccountId, after: u64, at: Timestamp) -> Self {
+    pub fn reset(account: AccountId, log: LogName, after: u64, at: Timestamp) -> Self {
         let content = Content::Notice { kind: "reset", at, data: json!({"after": after}) };
-        Self::new(account, LogName::Acts, &format!("reset-{}", at.0), content)
+        Self::new(account, log, &format!("reset-{}", at.0), content)
     }
 
     /// The body in the default format.
@@ -182,6 +182,9 @@ mod tests {
         let data = json!({"after": 7, "oldest": 9});
         assert_eq!(body, json!({"type": "gap", "timestamp": "2026-11-25T14:33:00.123Z", "data": data}));
         let (first, second) = (Timestamp(1), Timestamp(2));
-        assert_ne!(Event::reset(account, 7, first).id, Event::reset(account, 7, second).id);
+        assert_ne!(
+            Event::reset(account, LogName::Acts, 7, first).id,
+            Event::reset(account, LogName::Acts, 7, second).id
+        );
     }
 }

@@ -152,7 +152,7 @@ impl App {
         let Some(Cursor { position, replay, renewed_at }) = place else { return Ok(None) };
         if let Some(at) = renewed_at {
             self.cluster.settle(rows, Instant::now() + STEP).await?;
-            let event = Event::reset(account, position, at);
+            let event = Event::reset(account, LogName::Acts, position, at);
             let letter = ([0; 32], one_line("reset")?);
             return Ok(Some(Next { event, source: Source::Renewal(at), upto: position, letter }));
         }
