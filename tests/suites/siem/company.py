@@ -141,25 +141,20 @@ class Company:
         status, page = visit(f"/oidc/{ACCOUNT}/sign-in", urlencode(form).encode())
         assert status == 403, (status, page)
 
-    def export(self, trail: str) -> list[Any]:
-        command = [
-            os.environ["BIN"],
-            "audit",
-            "list",
-            "--ocsf",
-            "--all",
-            "--oldest-first",
-            "--trail",
-            trail,
-        ]
+    def run(self, *arguments: str) -> str:
+        """Runs the CLI as the administrator."""
         signed_in = {
             "CONCLAVE_URL": self.url,
             "CONCLAVE_ACCOUNT": ACCOUNT,
             "CONCLAVE_TOKEN": self.token,
         }
-        return parse_lines(
-            subprocess.check_output(command, env=os.environ | signed_in, text=True)
+        return subprocess.check_output(
+            [os.environ["BIN"], *arguments], env=os.environ | signed_in, text=True
         )
+
+    def export(self, trail: str) -> list[Any]:
+        options = ("--ocsf", "--all", "--oldest-first", "--trail", trail)
+        return parse_lines(self.run("audit", "list", *options))
 
     def stream(self, query: str) -> list[dict[str, str]]:
         """The events with a record. The query must have `until`."""
