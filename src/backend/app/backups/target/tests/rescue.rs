@@ -6,7 +6,8 @@ use super::*;
 use crate::auth::kek::Kek;
 use crate::auth::key_file::KeyEdit;
 use crate::auth::seal::AssociatedData;
-use crate::domain::mail::{MailCommand, MailServer};
+use crate::domain::mail::outbox::MailCommand;
+use crate::domain::mail::server::MailServer;
 use crate::domain::{Label, Sealed};
 
 const OTHER: ClusterId = ClusterId(Uuid::from_bytes([2; 16]));
