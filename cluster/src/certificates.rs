@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 use crate::clock::LogTime;
 use crate::core::Core;
-use crate::enrol::EnrolHandler;
+use crate::enrol::{EnrolError, EnrolHandler};
 use crate::fence::Refused;
 use crate::folder::FolderError;
 use crate::handle::Cluster;
@@ -146,6 +146,19 @@ impl Cluster {
     /// nodes are told to try again. The handler is dropped when the node stops.
     pub fn set_enrol_handler(&self, handler: Arc<dyn EnrolHandler>) {
         self.node.enrolment.set_handler(Some(handler));
+    }
+
+    /// Lets `handler` answer the candidates of `earlier`, the authority of a cluster that this one replaces. See
+    /// [`crate::enrol::Trust::Successor`].
+    ///
+    /// # Errors
+    /// When no certificate can be issued.
+    pub fn set_successor_handler(
+        &self,
+        earlier: &Authority,
+        handler: Arc<dyn EnrolHandler>,
+    ) -> Result<(), EnrolError> {
+        self.node.enrolment.set_successor(earlier, handler)
     }
 }
 

@@ -48,6 +48,13 @@ impl ClusterId {
     pub fn candidate_name(&self) -> String {
         format!("candidate.{}.{DOMAIN}", self.0.as_hyphenated())
     }
+
+    /// The DNS name with which a member of another cluster proves that it holds the authority of this one. No node
+    /// certificate has it.
+    #[must_use]
+    pub fn successor_name(&self) -> String {
+        format!("successor.{}.{DOMAIN}", self.0.as_hyphenated())
+    }
 }
 
 impl fmt::Display for ClusterId {

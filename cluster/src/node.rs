@@ -287,7 +287,7 @@ impl Node {
         }
         self.core.transport.close();
         self.set_handler(None);
-        self.enrolment.set_handler(None);
+        self.enrolment.close();
         // Handles may still exist. Without the lock, another process may use the folder from now on.
         drop(self.folder.lock().unwrap_or_else(PoisonError::into_inner).take());
     }

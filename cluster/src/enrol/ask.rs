@@ -38,9 +38,24 @@ pub enum Trust<'a> {
     },
     /// For a candidate: it holds the authority, and proves that with a certificate.
     Authority(&'a Authority),
+    /// For a candidate, and a member of a cluster that replaces the authority's: both prove that they hold its key.
+    /// The member's answer can therefore name another authority, see [`Trust::pinned_to`].
+    Successor(&'a Authority),
 }
 
 impl Trust<'_> {
+    /// Trusts the authority with this certificate (PEM), which must have come from a successor.
+    ///
+    /// # Errors
+    /// When it is not the authority of `cluster`.
+    pub fn pinned_to(cluster: ClusterId, authority: &str) -> Result<Self, String> {
+        let certificates = tls::certificates(authority)?;
+        let own = certificates.first().filter(|first| pki::cluster_of(first) == Some(cluster));
+        let fingerprint = own.and_then(pki::fingerprint_of_authority);
+        let fingerprint = fingerprint.ok_or_else(|| format!("its CA is not that of cluster {cluster}"))?;
+        Ok(Self::Fingerprint { cluster, fingerprint })
+    }
+
     /// Checks the certificate that a node received when it joined: it must be for `node` and the key beside it, signed
     /// by the trusted authority, and come with no other authority. Its dates do not matter.
     ///
@@ -57,19 +72,27 @@ impl Trust<'_> {
         tls::verify(given, identity)
     }
 
-    /// The cluster that the other side must belong to.
+    /// The cluster of the trusted authority.
     #[must_use]
     pub fn cluster(&self) -> ClusterId {
         match self {
             Self::Fingerprint { cluster, .. } => *cluster,
-            Self::Authority(authority) => authority.cluster(),
+            Self::Authority(authority) | Self::Successor(authority) => authority.cluster(),
         }
     }
 
     fn fingerprint(&self) -> [u8; 32] {
         match self {
             Self::Fingerprint { fingerprint, .. } => *fingerprint,
-            Self::Authority(authority) => authority.fingerprint(),
+            Self::Authority(authority) | Self::Successor(authority) => authority.fingerprint(),
+        }
+    }
+
+    /// The name that the certificate of the other side must have.
+    fn server_name(&self) -> String {
+        match self {
+            Self::Fingerprint { .. } | Self::Authority(_) => self.cluster().member_name(),
+            Self::Successor(_) => self.cluster().successor_name(),
         }
     }
 }
@@ -89,7 +112,7 @@ pub async fn ask(
 }
 
 /// Like [`ask`], but the certificate of the node must be valid at any one of `times` instead of now, because this
-/// machine's clock may be wrong. With [`Trust::Authority`] its dates do not matter.
+/// machine's clock may be wrong. Its dates do not matter to a candidate.
 ///
 /// # Errors
 /// As [`ask`].
@@ -104,7 +127,7 @@ pub async fn ask_by(
         return Err(EnrolError::TooLong);
     }
     let config = config(trust, times).map_err(EnrolError::Own)?;
-    let name = ServerName::try_from(trust.cluster().member_name());
+    let name = ServerName::try_from(trust.server_name());
     let name = name.map_err(|error| EnrolError::Own(error.to_string()))?;
     let asking = async {
         let stream = connect(address).await?;
@@ -225,7 +248,7 @@ fn tls_fault(error: &io::Error) -> Option<&rustls::Error> {
 fn config(trust: Trust<'_>, times: &[LogTime]) -> Result<ClientConfig, String> {
     let times = match trust {
         Trust::Fingerprint { .. } => Some(times.to_vec()),
-        Trust::Authority(_) => None,
+        Trust::Authority(_) | Trust::Successor(_) => None,
     };
     let verifier = Pinned { fingerprint: trust.fingerprint(), times };
     let builder = ClientConfig::builder_with_provider(tls::provider())
@@ -235,7 +258,7 @@ fn config(trust: Trust<'_>, times: &[LogTime]) -> Result<ClientConfig, String> {
         .with_custom_certificate_verifier(Arc::new(verifier));
     let mut config = match trust {
         Trust::Fingerprint { .. } => builder.with_no_client_auth(),
-        Trust::Authority(authority) => {
+        Trust::Authority(authority) | Trust::Successor(authority) => {
             let own = authority.issue_candidate(SystemClock.now()).map_err(|error| error.to_string())?;
             let chain = tls::certificates(&own.certificate)?;
             builder.with_client_auth_cert(chain, tls::key(&own)?).map_err(|error| error.to_string())?

@@ -19,6 +19,10 @@
 //!   another way. It sends nothing before that check, so a server at a wrong address learns no secret.
 //! - **A candidate** holds the authority itself (nodes that are set up together share it as a secret file), and proves
 //!   that with a certificate that it has issued. So this certificate has a name that no node has.
+//! - **A successor** is a member of a restored or recovered cluster, which has a new authority, while its candidates
+//!   still hold the earlier one. The member holds that too, and presents a certificate of it to clients that ask for the
+//!   name `successor` (SNI). Nodes of the earlier cluster have certificates of the same authority, but none with that
+//!   name or a candidate's: so they can be neither side of this connection. Peers never accept the earlier authority.
 //! - **A wrong clock prevents no enrolment**, and an old key of a node, found in a backup perhaps, is of no use to an
 //!   attacker. Candidates send no secret, so the dates of certificates do not matter to them. A join token is a secret:
 //!   there the node must present a certificate that is valid at a time which the token makes likely ([`ask_by`]). In
@@ -28,6 +32,7 @@
 mod ask;
 mod error;
 mod listener;
+mod successor;
 #[cfg(test)]
 mod tests;
 
@@ -51,7 +56,8 @@ pub use listener::Listener;
 use crate::fence::Fence;
 use crate::identity::ClusterId;
 use crate::network::Enrolment;
-use crate::pki;
+use crate::pki::{self, Authority};
+use successor::Successor;
 
 /// Answers machines that want to become nodes.
 pub trait EnrolHandler: Send + Sync + 'static {
@@ -67,6 +73,8 @@ pub const MAX_BYTES: usize = 64 << 10;
 pub(crate) struct EnrolmentServer {
     /// Removed when the node stops, because it usually holds the node.
     handler: RwLock<Option<Arc<dyn EnrolHandler>>>,
+    /// Set if the node also answers the candidates of an earlier authority.
+    successor: RwLock<Option<Arc<Successor>>>,
     /// Limits the connections.
     connections: Semaphore,
     /// Limits the requests that are answered at once. The others are told to try again.
@@ -96,6 +104,15 @@ impl Enrolment for EnrolmentServer {
         Box::pin(async move {
             // No growing cluster needs more connections. Further ones are closed without an answer.
             let Ok(_connection) = self.connections.try_acquire() else { return };
+            let (config, cluster, fence, handler) = match self.find_successor(&start) {
+                // The fence lists only certificates of this cluster.
+                Some(successor) => {
+                    let Successor { predecessor, config, handler } = &*successor;
+                    (Arc::clone(config), *predecessor, None, Some(Arc::clone(handler)))
+                }
+                None => (config, cluster, fence, self.handler()),
+            };
+
             let served = async {
                 let Ok(_place) = self.places.try_acquire() else {
                     // The request is not read.
@@ -105,7 +122,7 @@ impl Enrolment for EnrolmentServer {
                 };
                 let mut stream = start.into_stream(config).await?;
                 let (kind, answer) = match candidacy(&stream, cluster, fence) {
-                    Ok(is_candidate) => self.answer(&mut stream, is_candidate).await?,
+                    Ok(is_candidate) => answer(&mut stream, handler, is_candidate).await?,
                     Err(reason) => (Kind::Refused, reason.into()),
                 };
                 finish(&mut stream, kind, &answer).await
@@ -122,28 +139,52 @@ impl Enrolment for EnrolmentServer {
 impl EnrolmentServer {
     pub(crate) fn new() -> Self {
         let (connections, places) = (Semaphore::new(MAX_CONNECTIONS), Semaphore::new(MAX_AT_ONCE));
-        Self { handler: RwLock::default(), connections, places }
+        Self { handler: RwLock::default(), successor: RwLock::default(), connections, places }
     }
 
     pub(crate) fn set_handler(&self, handler: Option<Arc<dyn EnrolHandler>>) {
         *self.handler.write().unwrap_or_else(PoisonError::into_inner) = handler;
     }
 
-    async fn answer(
+    pub(crate) fn set_successor(
         &self,
-        stream: &mut (impl AsyncRead + Unpin),
-        is_candidate: bool,
-    ) -> io::Result<(Kind, Bytes)> {
-        let Some(request) = read_bounded(stream).await? else {
-            let text = format!("a request is limited to {MAX_BYTES} bytes");
-            return Ok((Kind::Refused, text.into()));
-        };
-        let handler = self.handler.read().unwrap_or_else(PoisonError::into_inner).clone();
-        Ok(match handler {
-            Some(handler) => (Kind::Answer, handler.enrol(is_candidate, request).await),
-            None => (Kind::NotNow, Bytes::from_static(b"this node is still starting")),
-        })
+        earlier: &Authority,
+        handler: Arc<dyn EnrolHandler>,
+    ) -> Result<(), EnrolError> {
+        let successor = Successor::new(earlier, handler).map_err(EnrolError::Own)?;
+        *self.successor.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(successor));
+        Ok(())
     }
+
+    /// Drops all handlers, which usually hold the node.
+    pub(crate) fn close(&self) {
+        self.set_handler(None);
+        *self.successor.write().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+
+    fn handler(&self) -> Option<Arc<dyn EnrolHandler>> {
+        self.handler.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn find_successor(&self, start: &StartHandshake<TcpStream>) -> Option<Arc<Successor>> {
+        let successor = self.successor.read().unwrap_or_else(PoisonError::into_inner).clone();
+        successor.filter(|successor| successor.is_named_by(start))
+    }
+}
+
+async fn answer(
+    stream: &mut (impl AsyncRead + Unpin),
+    handler: Option<Arc<dyn EnrolHandler>>,
+    is_candidate: bool,
+) -> io::Result<(Kind, Bytes)> {
+    let Some(request) = read_bounded(stream).await? else {
+        let text = format!("a request is limited to {MAX_BYTES} bytes");
+        return Ok((Kind::Refused, text.into()));
+    };
+    Ok(match handler {
+        Some(handler) => (Kind::Answer, handler.enrol(is_candidate, request).await),
+        None => (Kind::NotNow, Bytes::from_static(b"this node is still starting")),
+    })
 }
 
 /// Whether the client holds the authority, or why it is refused.

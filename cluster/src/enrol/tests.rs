@@ -230,6 +230,15 @@ async fn raw(
     address: &str,
     own: Option<&crate::pki::NodeCertificate>,
 ) -> tokio_rustls::client::TlsStream<TcpStream> {
+    raw_to(authority.cluster().member_name(), authority, address, own).await
+}
+
+async fn raw_to(
+    name: String,
+    authority: &Authority,
+    address: &str,
+    own: Option<&crate::pki::NodeCertificate>,
+) -> tokio_rustls::client::TlsStream<TcpStream> {
     use crate::network::tls;
     let roots = tls::roots(authority.certificate_pem()).unwrap();
     let builder = tokio_rustls::rustls::ClientConfig::builder_with_provider(tls::provider())
@@ -245,8 +254,67 @@ async fn raw(
     };
     config.alpn_protocols = vec![tls::ENROLMENT.to_vec()];
     let stream = TcpStream::connect(address).await.unwrap();
-    let name = authority.cluster().member_name().try_into().unwrap();
-    tokio_rustls::TlsConnector::from(Arc::new(config)).connect(name, stream).await.unwrap()
+    tokio_rustls::TlsConnector::from(Arc::new(config))
+        .connect(name.try_into().unwrap(), stream)
+        .await
+        .unwrap()
+}
+
+/// A member of the cluster of `new` that answers only as a successor of `earlier`.
+async fn successor(new: &Authority, earlier: &Authority) -> Member {
+    let member = member(new, SystemClock.now()).await;
+    member.server.set_handler(None);
+    member.server.set_successor(earlier, Arc::new(Echo)).unwrap();
+    member
+}
+
+#[tokio::test]
+async fn a_successor_answers_only_the_candidates_of_the_earlier_authority() {
+    let [new, earlier, other] = [(); 3].map(|()| authority());
+    let member = successor(&new, &earlier).await;
+    assert_eq!(ask(&member.address, Trust::Successor(&earlier)).await.unwrap(), "candidate:hi");
+
+    for trust in [Trust::Authority(&earlier), token(&earlier), Trust::Successor(&other)] {
+        let asked = ask(&member.address, trust).await;
+        assert!(matches!(asked, Err(EnrolError::OtherCluster { .. })), "{asked:?}");
+    }
+    let asked = ask(&member.address, token(&new)).await;
+    assert!(matches!(asked, Err(EnrolError::NotNow { .. })), "{asked:?}");
+}
+
+#[tokio::test]
+async fn the_certificate_of_an_old_node_is_no_successor() {
+    let earlier = authority();
+    let old = member(&earlier, SystemClock.now()).await;
+
+    let asked = ask(&old.address, Trust::Successor(&earlier)).await;
+    assert!(matches!(asked, Err(EnrolError::OtherCluster { .. })), "{asked:?}");
+}
+
+#[tokio::test]
+async fn the_certificate_of_an_old_node_is_neither_candidate_nor_peer_of_a_successor() {
+    let [new, earlier] = [(); 2].map(|()| authority());
+    let member = successor(&new, &earlier).await;
+    let old = earlier.issue(NodeId(2), SystemClock.now()).unwrap();
+
+    for (own, kind, says) in
+        [(Some(&old), Kind::Refused, "not that of a joining node"), (None, Kind::Answer, "stranger:hi")]
+    {
+        let mut stream = raw_to(earlier.cluster().successor_name(), &earlier, &member.address, own).await;
+        write_bounded(&mut stream, b"hi").await.unwrap();
+        assert_eq!(stream.read_u8().await.unwrap(), kind as u8);
+        let text = read_bounded(&mut stream).await.unwrap().unwrap();
+        assert!(String::from_utf8_lossy(&text).contains(says), "{text:?}");
+    }
+
+    // It trusts the new cluster and claims to belong to it, so only the member can end the connection.
+    let own = crate::pki::NodeCertificate { authority: new.certificate_pem().to_owned(), ..old };
+    let identity = Identity { cluster: new.cluster(), node: NodeId(2) };
+    let client = TlsTransport::new(Tls::new(identity, &own, Fence::new(), Arc::new(SystemClock)).unwrap());
+    let peer = crate::network::Peer { node: Some(NodeId(1)), addr: member.address.clone() };
+    let within = Duration::from_secs(20);
+    let answer = crate::network::Transport::call(&client, peer, Channel::Call, "hi".into(), within).await;
+    assert!(answer.is_err(), "{answer:?}");
 }
 
 #[tokio::test]

@@ -202,6 +202,12 @@ impl Authority {
         self.issue_short(self.cluster.member_name(), "conclave enrolment", usage, now)
     }
 
+    /// Issues the certificate of a successor, see [`crate::enrol`]. Its clients ignore its dates.
+    pub(crate) fn issue_successor(&self, now: LogTime) -> Result<NodeCertificate, PkiError> {
+        let usage = ExtendedKeyUsagePurpose::ServerAuth;
+        self.issue_short(self.cluster.successor_name(), "conclave successor", usage, now)
+    }
+
     fn issue_short(
         &self,
         name: String,

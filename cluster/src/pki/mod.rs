@@ -9,9 +9,10 @@
 //! The authority's key is needed only to issue; a node runs without it. A node's key never leaves the node that
 //! made it: the node sends a [`CertificateRequest`], of which only the public key is used.
 //!
-//! Three names distinguish certificates, see [`crate::ClusterId`]: `node-<n>` is one node, `member` any node,
-//! for clients that only know an address, and `candidate` a machine that holds the authority and is no member
-//! yet. A candidate's certificate is accepted for enrolment ([`crate::enrol`]) and nothing else.
+//! Four names distinguish certificates, see [`crate::ClusterId`]: `node-<n>` is one node, `member` any node,
+//! for clients that only know an address, `candidate` a machine that holds the authority and is no member
+//! yet, and `successor` one that holds it and is a member of another cluster. The last two are accepted for
+//! enrolment ([`crate::enrol`]) and nothing else.
 
 mod authority;
 mod facts;
