@@ -119,6 +119,10 @@ pub enum FolderError {
 impl DataFolder {
     /// The file that names the node of the folder.
     pub const IDENTITY_FILE: &'static str = "identity.toml";
+    /// The file in which a node that is no member yet keeps the state of its discovery.
+    pub const SEEKING_FILE: &'static str = "seeking.toml";
+    /// The file in which such a node keeps the key that it joins with.
+    pub const JOINING_FILE: &'static str = "joining.pem";
     /// The newest format that this program reads. It writes this format only to require a level.
     pub const FORMAT: u32 = 2;
     /// The format of a folder that programs from before levels can use.
@@ -193,6 +197,15 @@ impl DataFolder {
         authority.save(path)?;
         Self::prepare(path, authority, NodeId(1), now)?;
         Ok(Identity { cluster: authority.cluster(), node: NodeId(1) })
+    }
+
+    /// Creates the folder, which only its owner may enter, and locks it until the result is dropped.
+    ///
+    /// # Errors
+    /// When another process holds the lock, or the folder cannot be written.
+    pub fn reserve(path: &Path) -> Result<File, FolderError> {
+        files::create_folder(path)?;
+        take_lock(path)
     }
 
     /// The node that the folder `path` belongs to; `None` if there is none.

@@ -23,7 +23,7 @@ use std::path::PathBuf;
 
 pub use crate::folder::swap::finish;
 pub use recover::{LastKnown, Recovered, Stopped};
-pub use seed::{SCRATCH_PREFIX, Seed, check_empty, seed};
+pub use seed::{SCRATCH_PREFIX, Seed, check_empty, discard_attempt, seed};
 
 use crate::files::FileError;
 use crate::folder::FolderError;

@@ -11,7 +11,7 @@ use crate::blobs::Blobs;
 use crate::clock::LogTime;
 use crate::files;
 use crate::folder::swap::{self, Unfinished};
-use crate::folder::{DataFolder, take_lock};
+use crate::folder::{DataFolder, FolderError};
 use crate::identity::{Identity, Member, NodeId};
 use crate::log::disk::DiskLog;
 use crate::log::{LogDevice, VoteRecord};
@@ -62,8 +62,7 @@ pub fn seed<T, E>(
 ) -> Result<(Identity, T), OfflineError<E>> {
     let data = seed.data;
     check_empty(data)?;
-    files::create_folder(data)?;
-    let _lock = take_lock(data)?;
+    let _lock = DataFolder::reserve(data)?;
     let unfinished = Unfinished::begin(data)?;
     let authority = Authority::create(seed.now)?.issuing_for(seed.certificate_validity);
     let node = NodeId(1);
@@ -135,7 +134,30 @@ pub(super) fn wait<T>(future: impl Future<Output = T>) -> std::io::Result<T> {
     Ok(tokio::runtime::Builder::new_current_thread().build()?.block_on(future))
 }
 
-/// Refuses a folder that is not empty. Ignores `lost+found`, and the files that an interrupted attempt has left.
+/// Deletes the directories that an interrupted restore has left, so that the node can join a cluster instead. Call
+/// [`super::finish`] first.
+///
+/// # Errors
+/// When another process uses the folder, or it cannot be written.
+pub fn discard_attempt(data: &Path) -> Result<(), FolderError> {
+    let _lock = DataFolder::reserve(data)?;
+
+    for entry in std::fs::read_dir(data).map_err(files::at(data))? {
+        let entry = entry.map_err(files::at(data))?;
+        let path = entry.path();
+        if is_of_attempt(&entry.file_name().to_string_lossy()) && path.is_dir() {
+            std::fs::remove_dir_all(&path).map_err(files::at(&path))?;
+        }
+    }
+    Ok(())
+}
+
+fn is_of_attempt(name: &str) -> bool {
+    swap::is_ours(name) || name.starts_with(SCRATCH_PREFIX)
+}
+
+/// Refuses a folder that is not empty. Ignores `lost+found`, and the files that an interrupted attempt has left, or a
+/// node that has never found its cluster.
 ///
 /// # Errors
 /// [`OfflineError::NotEmpty`], or if the folder cannot be read.
@@ -148,11 +170,8 @@ pub fn check_empty<E>(data: &Path) -> Result<(), OfflineError<E>> {
     for entry in entries {
         let name = entry.map_err(files::at(data))?.file_name();
         let name = name.to_string_lossy();
-        if !(name == "lock"
-            || name == "lost+found"
-            || swap::is_ours(&name)
-            || name.starts_with(SCRATCH_PREFIX))
-        {
+        let ignored = ["lock", "lost+found", DataFolder::SEEKING_FILE, DataFolder::JOINING_FILE];
+        if !(ignored.contains(&&*name) || is_of_attempt(&name)) {
             return Err(OfflineError::NotEmpty(data.to_owned()));
         }
     }
