@@ -1,16 +1,16 @@
 //! How a node starts: as the founder of a cluster, as a member, or by joining one first.
 
 use std::path::{Path, absolute};
-use std::time::Duration;
+use std::sync::Arc;
 
 use conclave_cluster::pki::Authority;
 use conclave_cluster::{Clock, DataFolder, FolderError};
 
 use super::NodeError;
 use super::mark::LostData;
-use crate::app::nodes::{self, Found, Search, Ticket};
-use crate::auth::key_file::KeySource;
-use crate::config::{Config, Discovery, text};
+use crate::app::App;
+use crate::app::nodes::{self, Found, Search};
+use crate::config::{Config, Discovery};
 
 /// Prepares a data folder that belongs to no node yet: founds a cluster or joins one, as the settings say. Returns
 /// whether this is the first start of a new cluster.
@@ -43,9 +43,9 @@ pub(super) async fn found_or_join(config: &Config, clock: &dyn Clock) -> Result<
         addresses: &discovery.addresses,
         expect: discovery.expect,
     };
-    let found = match lost {
+    let found = match &lost {
         // This node has lost its data, so it must not help another empty node to found a cluster either.
-        Some(lost) => nodes::find_members(search, &authority, &lost).await,
+        Some(_) => Found::Cluster,
         None => nodes::discover(search, &authority).await?,
     };
     let founds = match found {
@@ -57,18 +57,39 @@ pub(super) async fn found_or_join(config: &Config, clock: &dyn Clock) -> Result<
             DataFolder::found_with(data, &authority, clock.now()).map_err(NodeError::Folder)?;
             true
         }
-        Found::Cluster { peers } => {
-            // Also try the configured addresses, because those that members advertise may be unreachable from here.
-            let peers = [discovery.addresses.clone(), peers].concat();
-            let ticket =
-                Ticket::Authority { authority: &authority, peers: &peers, learner: discovery.learner };
-            let own = nodes::enrol(data, &KeySource::of(config), ticket, clock, JOIN_TIMEOUT).await?;
+        Found::Cluster => {
+            let report = |problems: &[String]| {
+                if let Some(lost) = &lost {
+                    tracing::warn!("{lost}. In the meantime it tries to join as a new node");
+                }
+                tracing::info!("waiting for a cluster that admits this node");
+                for problem in problems {
+                    tracing::warn!("{problem}");
+                }
+            };
+            let own = nodes::join_discovered(config, discovery, &authority, clock, report).await?;
             tracing::info!(node = %own.node, cluster = %own.cluster, "the cluster admitted this node");
             false
         }
     };
     nodes::forget(data).map_err(|source| NodeError::File { path: data.clone(), source })?;
     Ok(founds)
+}
+
+/// Lets empty nodes with the same `authority_file` find this member, also if a restore has given its cluster another CA.
+pub(super) fn answer_discovery(config: &Config, app: &Arc<App>) {
+    let Some(discovery) = &config.discovery else { return };
+
+    // A member does not need the file itself, so it starts without it.
+    let answering = nodes::read_authority(discovery)
+        .and_then(|authority| app.answer_discovery(&authority).map_err(|error| error.to_string()));
+    if let Err(reason) = answering {
+        tracing::warn!(
+            path = %discovery.authority.display(),
+            reason,
+            "cannot use authority_file: if this cluster was restored or recovered, empty nodes cannot join through this node"
+        );
+    }
 }
 
 /// The data that should be in this folder but is missing, if the folder belongs to no node.
@@ -99,12 +120,6 @@ fn check_not_beside_settings(config: &Config) -> Result<(), NodeError> {
 }
 
 fn read_authority(discovery: &Discovery) -> Result<Authority, NodeError> {
-    let path = &discovery.authority;
-    let unusable = |reason: String| NodeError::Authority { path: path.clone(), reason };
-    let text = text::read_pem(path).map_err(|error| unusable(error.to_string()))?;
-    let cluster = Authority::cluster_of(&text).map_err(|error| unusable(error.to_string()))?;
-    Authority::from_pem(cluster, &text, &text).map_err(|error| unusable(error.to_string()))
+    let path = discovery.authority.clone();
+    nodes::read_authority(discovery).map_err(|reason| NodeError::Authority { path, reason })
 }
-
-/// Joining may take long: the members may be electing a leader, or still be starting.
-const JOIN_TIMEOUT: Duration = Duration::from_mins(10);

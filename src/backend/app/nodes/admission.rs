@@ -35,24 +35,33 @@ pub struct EnrolmentHandler(pub Weak<App>);
 
 impl EnrolHandler for EnrolmentHandler {
     fn enrol(&self, is_candidate: bool, request: Bytes) -> BoxFuture<'static, Bytes> {
-        let app = self.0.upgrade();
-        Box::pin(async move {
-            let reply = match (app, messages::decode::<EnrolmentRequest>(&request)) {
-                (Some(app), Some(asked)) => app.answer_enrolment(is_candidate, asked).await,
-                (None, _) => {
-                    EnrolmentResponse::NotNow { reason: "the node is starting or stopping".to_owned() }
-                }
-                (_, None) => {
-                    refused("unknown_release", "this node runs another release and cannot decode the request")
-                }
-            };
-            messages::encode(&reply).into()
-        })
+        respond(&self.0, &request, move |app, asked| app.answer_enrolment(is_candidate, asked))
     }
 }
 
+/// Decodes a request for `answer`, and encodes its response.
+pub(super) fn respond<F: Future<Output = EnrolmentResponse> + Send>(
+    app: &Weak<App>,
+    request: &[u8],
+    answer: impl FnOnce(Arc<App>, EnrolmentRequest) -> F + Send + 'static,
+) -> BoxFuture<'static, Bytes> {
+    let app = app.upgrade();
+    let asked = messages::decode::<EnrolmentRequest>(request);
+
+    Box::pin(async move {
+        let reply = match (app, asked) {
+            (Some(app), Some(asked)) => answer(app, asked).await,
+            (None, _) => EnrolmentResponse::NotNow { reason: "the node is starting or stopping".to_owned() },
+            (_, None) => {
+                refused("unknown_release", "this node runs another release and cannot decode the request")
+            }
+        };
+        messages::encode(&reply).into()
+    })
+}
+
 impl App {
-    async fn answer_enrolment(
+    pub(super) async fn answer_enrolment(
         self: Arc<Self>,
         is_candidate: bool,
         asked: EnrolmentRequest,
@@ -205,7 +214,7 @@ impl From<Rejection> for NotLetIn {
     }
 }
 
-fn refused(code: &str, reason: &str) -> EnrolmentResponse {
+pub(super) fn refused(code: &str, reason: &str) -> EnrolmentResponse {
     EnrolmentResponse::Refused { code: code.to_owned(), reason: reason.to_owned() }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! each node          draws a ticket, once, and stores it; sends a request to all addresses
-//! a member responds  -> the node joins its cluster
+//! a member responds  -> the node joins its cluster, see `joining`
 //! exactly the expected number of nodes is looking
 //!                    -> the node with the lowest ticket asks all others to yield to it; each yields once,
 //!                       permanently; with all of them it founds the cluster, and the others join it
@@ -11,35 +11,36 @@
 //! # Why this cannot create two clusters
 //! The founder has the promise of every expected node, and no node promises twice, not even after a restart. A node whose disk
 //! was emptied draws another ticket, but then finds members, or a node that has promised already. While an expected node does
-//! not respond, no node founds a cluster: the silent node may belong to a running one.
+//! not respond, no node founds a cluster: the silent node may belong to a running one. Nor while a node responds that is
+//! starting or has another CA: it may be a restored one.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Display;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use bytes::Bytes;
-use conclave_cluster::enrol::{self, EnrolError, EnrolHandler, Listener, Trust};
+use conclave_cluster::enrol::{EnrolHandler, Listener, Trust};
 use conclave_cluster::pki::Authority;
+use conclave_cluster::{DataFolder, FolderError};
 use futures_util::future::{BoxFuture, join_all};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::messages::{self, EnrolmentRequest, EnrolmentResponse};
+use super::survey::{PAUSE, SAY_EVERY, Survey, ask};
+use crate::config::{Discovery, text};
 
 /// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
     /// This node must found the cluster.
     Nobody,
-    /// There is a cluster, with members at these addresses.
-    Cluster { peers: Vec<String> },
+    /// There is a cluster to join.
+    Cluster,
 }
 
 /// Where to search.
@@ -56,6 +57,8 @@ pub struct Search<'a> {
 /// Why a search ended without a result.
 #[derive(Debug, thiserror::Error)]
 pub enum NotDiscovered {
+    #[error(transparent)]
+    Folder(#[from] FolderError),
     #[error("{}: {source}", path.display())]
     File { path: PathBuf, source: io::Error },
     #[error("{}: not a valid discovery file; delete it if the data directory is new", .0.display())]
@@ -84,125 +87,85 @@ struct Seeker {
     own: Mutex<Ticket>,
 }
 
-/// The file of a searching node; removed when the node is a member.
-const FILE: &str = "seeking.toml";
+/// Reads `authority_file`.
+///
+/// # Errors
+/// What is wrong with the file, without its path.
+pub fn read_authority(discovery: &Discovery) -> Result<Authority, String> {
+    let text = text::read_pem(&discovery.authority).map_err(|error| error.to_string())?;
+    let cluster = Authority::cluster_of(&text).map_err(|error| error.to_string())?;
+    Authority::from_pem(cluster, &text, &text).map_err(|error| error.to_string())
+}
 
 /// Searches until this node can join a cluster or must found one. Fails only for errors that waiting cannot correct.
 pub async fn discover(search: Search<'_>, authority: &Authority) -> Result<Found, NotDiscovered> {
+    // No restore may write the directory while this node tells others that it is empty.
+    let _lock = DataFolder::reserve(search.data)?;
     let seeker = Arc::new(Seeker::open(search.data)?);
     let listening = Listener::bind(search.listen, authority, Arc::<Seeker>::clone(&seeker)).await;
     let address = search.listen;
     let _listening =
         listening.map_err(|error| NotDiscovered::Listen { address, reason: error.to_string() })?;
-    let mut said = None;
-    loop {
-        let own = seeker.ticket();
-        let answers =
-            ask_all(search.addresses, authority, &EnrolmentRequest::Look { ticket: own.ticket }).await;
-        let mut seeking = BTreeMap::from([(own.ticket, None)]);
-        for (address, answer) in &answers {
-            match answer {
-                Ok(EnrolmentResponse::Member { peers, .. }) => {
-                    return Ok(Found::Cluster { peers: peers.clone() });
-                }
-                Ok(EnrolmentResponse::Seeking { ticket, .. }) => {
-                    seeking.entry(*ticket).or_insert_with(|| Some(address.clone()));
-                }
-                Ok(
-                    EnrolmentResponse::Admitted(_)
-                    | EnrolmentResponse::Refused { .. }
-                    | EnrolmentResponse::NotNow { .. },
-                )
-                | Err(_) => {}
-            }
-        }
-        let (seen, expect) = (seeking.len(), search.expect);
-        let tickets: BTreeSet<Uuid> = seeking.keys().copied().collect();
-        if seen > expect {
-            return Err(NotDiscovered::TooMany { seen, expect });
-        }
-        if seen == expect && seeking.keys().next() == Some(&own.ticket) && seeker.yield_to(own.ticket)? {
-            let others: Vec<String> = seeking.into_values().flatten().collect();
-            let answers = ask_all(&others, authority, &EnrolmentRequest::Yield { to: own.ticket }).await;
-            let is_yielded = |answer: &Result<EnrolmentResponse, EnrolError>| matches!(answer, Ok(EnrolmentResponse::Seeking { yielded_to: Some(to), .. }) if *to == own.ticket);
-            if answers.len() == expect - 1 && answers.iter().all(|(_, answer)| is_yielded(answer)) {
-                return Ok(Found::Nobody);
-            }
-        }
-        let is_lost = seen == expect && own.yielded_to.is_some_and(|to| !tickets.contains(&to));
-        tell(&mut said, seen, expect, &answers, is_lost.then_some(&*seeker.path));
-        tokio::time::sleep(PAUSE).await;
-    }
-}
 
-/// Searches only for members, until one responds: founds no cluster, and promises nothing to other searching nodes. Logs
-/// `reason` from time to time.
-pub async fn find_members(search: Search<'_>, authority: &Authority, reason: &dyn Display) -> Found {
     let mut said: Option<Instant> = None;
     loop {
-        // A nil ticket: this node does not respond to others, so they must not count on it.
-        let answers =
-            ask_all(search.addresses, authority, &EnrolmentRequest::Look { ticket: Uuid::nil() }).await;
-        let mut members = answers.into_iter().filter_map(|(_, answer)| match answer {
-            Ok(EnrolmentResponse::Member { peers, .. }) => Some(peers),
-            Ok(_) | Err(_) => None,
-        });
-        if let Some(peers) = members.next() {
-            return Found::Cluster { peers };
+        let own = seeker.ticket();
+        let mut survey = Survey::take_as(own.ticket, search.addresses, authority).await;
+        if !survey.clusters.is_empty() {
+            return Ok(Found::Cluster);
         }
+
+        survey.seekers.remove(&own.ticket);
+        let seen = survey.seekers.len() + 1;
+        let expect = search.expect;
+        if survey.is_vacant() && seen > expect {
+            return Err(NotDiscovered::TooMany { seen, expect });
+        }
+        let is_complete = survey.is_vacant() && seen == expect;
+        if is_complete
+            && survey.seekers.keys().all(|other| own.ticket < *other)
+            && seeker.yield_to(own.ticket)?
+            && all_yield(&survey, own.ticket, authority).await
+        {
+            return Ok(Found::Nobody);
+        }
+
         if said.is_none_or(|last| last.elapsed() >= SAY_EVERY) {
             said = Some(Instant::now());
-            tracing::warn!("{reason}. In the meantime it tries to join as a new node");
+            let is_gone = |to| to != own.ticket && !survey.seekers.contains_key(&to);
+            let is_lost = is_complete && own.yielded_to.is_some_and(is_gone);
+            tell(&survey, seen, expect, is_lost.then_some(&*seeker.path));
         }
         tokio::time::sleep(PAUSE).await;
     }
 }
 
-/// Removes the file of the search, once the data folder belongs to a member.
+/// Removes the files of the search, once the data folder belongs to a member.
 ///
 /// # Errors
-/// If the file cannot be removed.
+/// If a file cannot be removed.
 pub fn forget(data: &Path) -> io::Result<()> {
-    match fs::remove_file(data.join(FILE)) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-        Ok(()) | Err(_) => Ok(()),
-    }
-}
-
-type Answers = Vec<(String, Result<EnrolmentResponse, EnrolError>)>;
-
-/// Sends a request to all nodes at these addresses, once to each, all at the same time.
-async fn ask_all(addresses: &[String], authority: &Authority, asked: &EnrolmentRequest) -> Answers {
-    let mut all: Vec<String> = Vec::new();
-    for address in addresses {
-        // A name may resolve to many nodes. If it does not resolve, the request itself reports the error.
-        match tokio::net::lookup_host(address).await {
-            Ok(found) => all.extend(found.map(|address| address.to_string())),
-            Err(_) => all.push(address.clone()),
+    for name in [DataFolder::SEEKING_FILE, DataFolder::JOINING_FILE] {
+        match fs::remove_file(data.join(name)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            Ok(()) | Err(_) => {}
         }
     }
-    all.sort_unstable();
-    all.dedup();
-    let request = Bytes::from(messages::encode(asked));
-    join_all(all.into_iter().map(|address| async {
-        let asked = enrol::ask(&address, Trust::Authority(authority), request.clone(), ANSWER).await;
-        let reply = asked.and_then(|answer| {
-            messages::decode(&answer).ok_or_else(|| EnrolError::NotPeerPort {
-                address: address.clone(),
-                reason: "malformed response: it may run another release".to_owned(),
-            })
-        });
-        (address, reply)
-    }))
-    .await
+    Ok(())
 }
 
-/// Logs from time to time what is missing. `promised` is the file with a promise to a node that no longer exists.
-fn tell(said: &mut Option<Instant>, seen: usize, expect: usize, answers: &Answers, promised: Option<&Path>) {
-    if said.is_some_and(|last| last.elapsed() < SAY_EVERY) {
-        return;
-    }
-    *said = Some(Instant::now());
+/// Asks all other searching nodes to let the node with ticket `to` found the cluster.
+async fn all_yield(survey: &Survey, to: Uuid, authority: &Authority) -> bool {
+    let request = EnrolmentRequest::Yield { to };
+    let requests = survey.seekers.values().map(|address| ask(address, Trust::Authority(authority), &request));
+
+    join_all(requests).await.iter().all(
+        |response| matches!(response, Ok(EnrolmentResponse::Seeking { yielded_to, .. }) if *yielded_to == Some(to)),
+    )
+}
+
+/// Logs what is missing. `promised` is the file with a promise to a node that no longer exists.
+fn tell(survey: &Survey, seen: usize, expect: usize, promised: Option<&Path>) {
     tracing::info!(seen, expect, "discovering the other nodes");
     if let Some(path) = promised {
         tracing::warn!(
@@ -212,25 +175,18 @@ fn tell(said: &mut Option<Instant>, seen: usize, expect: usize, answers: &Answer
              start them again"
         );
     }
-    for error in answers.iter().filter_map(|(_, answer)| answer.as_ref().err()) {
-        // The text of this error is about join tokens, which discovery does not use.
-        if let EnrolError::OtherCluster { address, .. } = error {
-            tracing::warn!(
-                %address,
-                "the node at this address has another certificate authority. All nodes need the same authority_file, and discover \
-                 must list only nodes of this cluster"
-            );
-        } else {
-            tracing::info!(%error, "discovering the other nodes");
-        }
+    for obstacle in &survey.obstacles {
+        tracing::warn!("no new cluster is created: {obstacle}");
+    }
+    for error in &survey.silent {
+        tracing::info!(%error, "discovering the other nodes");
     }
 }
 
 impl Seeker {
     fn open(data: &Path) -> Result<Self, NotDiscovered> {
-        let path = data.join(FILE);
+        let path = data.join(DataFolder::SEEKING_FILE);
         let failed = |source| NotDiscovered::File { path: path.clone(), source };
-        fs::DirBuilder::new().recursive(true).create(data).map_err(failed)?;
         let own = match fs::read_to_string(&path) {
             Ok(text) => toml::from_str(&text).map_err(|_| NotDiscovered::Damaged(path.clone()))?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -311,7 +267,3 @@ fn write(path: &Path, ticket: &Ticket) -> io::Result<()> {
     fs::rename(&beside, path)?;
     File::open(path.parent().unwrap_or(Path::new(".")))?.sync_all()
 }
-
-const PAUSE: Duration = Duration::from_millis(300);
-const ANSWER: Duration = Duration::from_secs(3);
-const SAY_EVERY: Duration = Duration::from_secs(5);

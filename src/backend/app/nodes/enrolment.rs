@@ -9,7 +9,8 @@
 //!
 //! # Why a response is checked
 //! An attacker may have found an old key of a node, and respond as a member. Only the authority can sign a certificate for the
-//! new key, so this node stores nothing of a response without one.
+//! new key, so this node stores nothing of a response without one. A restored cluster has an authority that this node does not
+//! know yet. It accepts that only from a successor, which has proved that it holds the key of the known one.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
@@ -25,6 +26,7 @@ use tokio::time::Instant;
 use zeroize::Zeroizing;
 
 use super::messages::{self, Admitted, EnrolmentRequest, EnrolmentResponse, JoinProof, JoinRequest};
+use super::survey::FoundCluster;
 use crate::auth::join_token::JoinToken;
 use crate::auth::kek::Kek;
 use crate::auth::key_file::{KekError, KeySource};
@@ -35,10 +37,10 @@ use crate::domain::node;
 #[derive(Debug)]
 pub enum Ticket<'a> {
     Token(&'a JoinToken),
-    /// The node holds the authority, and knows members at these addresses.
+    /// The node holds the authority, and has discovered this cluster.
     Authority {
         authority: &'a Authority,
-        peers: &'a [String],
+        cluster: &'a FoundCluster,
         learner: bool,
     },
 }
@@ -78,16 +80,19 @@ pub async fn enrol(
     clock: &dyn Clock,
     timeout: Duration,
 ) -> Result<Identity, NotEnrolled> {
-    let (trust, addresses, times) = match &ticket {
+    let (trust, cluster, addresses, times) = match &ticket {
         Ticket::Token(token) => {
             let cluster = ClusterId(token.cluster);
             let trust = Trust::Fingerprint { cluster, fingerprint: token.fingerprint };
-            (trust, token.addresses.as_slice(), likely_times(token, clock.now()))
+            (trust, cluster, token.addresses.as_slice(), likely_times(token, clock.now()))
         }
-        // The dates of certificates do not matter then.
-        Ticket::Authority { authority, peers, .. } => (Trust::Authority(authority), *peers, Vec::new()),
+        Ticket::Authority { authority, cluster, .. } => {
+            let is_own = cluster.id == authority.cluster();
+            let trust = if is_own { Trust::Authority(authority) } else { Trust::Successor(authority) };
+            // The dates of certificates do not matter then.
+            (trust, cluster.id, cluster.addresses.as_slice(), Vec::new())
+        }
     };
-    let cluster = trust.cluster();
     if let Some(owner) = DataFolder::owner(data)? {
         if owner.cluster != cluster {
             return Err(NotEnrolled::Member { data: data.to_owned(), owner });
@@ -113,7 +118,7 @@ pub async fn enrol(
     }));
     let request = Bytes::from(messages::encode(&asked));
     let admitted = ask_in_turn(addresses, trust, &times, &request, Instant::now() + timeout).await?;
-    settle(data, keys, has_keys, trust, made, *admitted)
+    settle(data, keys, has_keys, trust, cluster, made, *admitted)
 }
 
 /// The times that it may be now: the end of the token, and the time of this node's clock if the token can be valid then. A
@@ -170,14 +175,19 @@ fn settle(
     keys: &KeySource,
     has_keys: bool,
     trust: Trust<'_>,
+    cluster: ClusterId,
     made: CertificateRequest,
     admitted: Admitted,
 ) -> Result<Identity, NotEnrolled> {
     let Admitted { cluster: named, node, certificate, authority, peers, key_file, .. } = admitted;
-    let identity = Identity { cluster: trust.cluster(), node: NodeId(node) };
+    let identity = Identity { cluster, node: NodeId(node) };
     if ClusterId(named) != identity.cluster {
         return Err(NotEnrolled::Foreign(format!("it belongs to cluster {named}")));
     }
+    let trust = match trust {
+        Trust::Successor(_) => Trust::pinned_to(cluster, &authority).map_err(NotEnrolled::Foreign)?,
+        Trust::Fingerprint { .. } | Trust::Authority(_) => trust,
+    };
     let given = made.complete(certificate, authority);
     trust.check(&given, identity.node).map_err(NotEnrolled::Foreign)?;
     match (keys, key_file) {
@@ -212,7 +222,7 @@ fn key_of(data: &Path) -> Result<CertificateRequest, NotEnrolled> {
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             let made = CertificateRequest::create().map_err(|error| NotEnrolled::Key(error.to_string()))?;
-            fs::create_dir_all(data).map_err(failed)?;
+            let _lock = DataFolder::reserve(data)?;
             let text = Zeroizing::new(format!("{}{}", *made.key, made.request));
             let beside = path.with_extension("new");
             let mut file = OpenOptions::new()
@@ -231,7 +241,7 @@ fn key_of(data: &Path) -> Result<CertificateRequest, NotEnrolled> {
 }
 
 fn joining_file(data: &Path) -> PathBuf {
-    data.join("joining.pem")
+    data.join(DataFolder::JOINING_FILE)
 }
 
 const REQUEST_BEGINS: &str = "-----BEGIN CERTIFICATE REQUEST-----";
@@ -278,7 +288,15 @@ mod tests {
                 key_file: Some(KeyFileText(format!("{}=\n", "A".repeat(43)))),
                 is_learner: false,
             };
-            settle(&data, &keys, false, Trust::Authority(&authority), key_of(&data).unwrap(), admitted)
+            settle(
+                &data,
+                &keys,
+                false,
+                Trust::Authority(&authority),
+                authority.cluster(),
+                key_of(&data).unwrap(),
+                admitted,
+            )
         };
         let request = key_of(&data).unwrap().request;
         let signed =
@@ -296,5 +314,38 @@ mod tests {
         }
         assert_eq!(settle_with(signed(&authority), &authority).unwrap().node, NodeId(2));
         assert!(path.exists());
+    }
+
+    #[test]
+    fn a_new_authority_is_accepted_only_from_a_successor_of_the_discovered_cluster() {
+        let folder = tempfile::tempdir().unwrap();
+        let data = folder.path().join("data");
+        let keys = KeySource::File(folder.path().join("kek"));
+        let [earlier, new, other] = [(); 3].map(|()| Authority::create(NOW).unwrap());
+        let settle_with = |trust: Trust<'_>, signer: &Authority, named: &Authority| {
+            let made = key_of(&data).unwrap();
+            let signed = signer.sign(NodeId(2), &made.request, Authority::NODE_VALIDITY, NOW).unwrap();
+            let admitted = Admitted {
+                cluster: new.cluster().0,
+                node: 2,
+                certificate: signed.certificate,
+                authority: named.certificate_pem().to_owned(),
+                peers: Vec::new(),
+                key_file: None,
+                is_learner: false,
+            };
+            settle(&data, &keys, true, trust, new.cluster(), made, admitted)
+        };
+
+        let successor = Trust::Successor(&earlier);
+        for (trust, signer, named) in [
+            (Trust::Authority(&earlier), &new, &new),
+            (successor, &other, &other),
+            (successor, &earlier, &new),
+        ] {
+            let settled = settle_with(trust, signer, named);
+            assert!(matches!(settled, Err(NotEnrolled::Foreign(_))), "{settled:?}");
+        }
+        assert_eq!(settle_with(successor, &new, &new).unwrap().cluster, new.cluster());
     }
 }

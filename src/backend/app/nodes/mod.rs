@@ -1,8 +1,9 @@
 //! The nodes of the cluster: their admission, their votes and certificates, and their removal.
 //!
-//! `messages` defines the messages between nodes; `admission` admits a new node; `discovery` finds a cluster, or other nodes
-//! that look for one; `change` executes the changes that an operator requests, and `keeper` the automatic ones; `certificates`
-//! issues certificates; `report` collects the state of all nodes.
+//! `messages` defines the messages between nodes; `admission` admits a new node; `survey` asks who runs at the addresses
+//! of the discovery, `discovery` decides who founds a cluster, and `joining` joins one; `successor` lets a restored cluster be
+//! discovered; `change` executes the changes that an operator requests, and `keeper` the automatic ones;
+//! `certificates` issues certificates; `report` collects the state of all nodes.
 //!
 //! # Why
 //! - **Raft's membership determines which nodes vote.** Only the leader changes it, one node at a time, after it has checked
@@ -18,11 +19,14 @@ pub mod change;
 mod discovery;
 mod enrolment;
 mod fencing;
+mod joining;
 mod keeper;
 mod log_output;
 pub mod messages;
 pub mod report;
 mod requests;
+mod successor;
+mod survey;
 mod token_secret;
 
 use conclave_cluster::pki::Authority;
@@ -34,9 +38,11 @@ use crate::domain::node::{self, NodeAuthority, NodeCommand};
 use crate::domain::{AccountId, Action, Read, Sealed};
 
 pub use admission::EnrolmentHandler;
-pub use discovery::{Found, NotDiscovered, Search, discover, find_members, forget};
+pub use discovery::{Found, NotDiscovered, Search, discover, forget, read_authority};
 pub use enrolment::{NotEnrolled, Ticket, enrol};
+pub use joining::join_discovered;
 pub use requests::NodeRequestHandler;
+pub use survey::{FoundCluster, Survey};
 
 /// The associated data of the private key of the nodes' authority.
 pub(super) const AUTHORITY_KEY: AssociatedData<'_> =
