@@ -166,6 +166,7 @@ impl Node {
 
         forwards.serve(Arc::new(NodeRequestHandler(Arc::downgrade(&app))));
         cluster.set_enrol_handler(Arc::new(EnrolmentHandler(Arc::downgrade(&app))));
+        bootstrap::answer_discovery(config, &app);
 
         let sources = Arc::new(Sources { cluster, tenants, app: Arc::clone(&app), tls: http.tls.clone() });
         let http_metrics = metrics.register(|registry| {
