@@ -109,9 +109,27 @@ pub(super) struct RestoreArgs {
     options: account::AccountArgs,
     #[command(flatten)]
     copy: test_copy::TestCopyArgs,
+    /// For an init container on all nodes: restore only into an empty data directory, if `discover` finds no cluster and the
+    /// target has no restore of this name. Otherwise keep the data, or wait for a cluster and join it.
+    #[arg(long, value_name = "NAME", value_parser = parse_restore_name, requires = "on")]
+    #[arg(conflicts_with_all = ["account", "dry_run", "test_copy", "json"])]
+    once: Option<String>,
+    /// With --once, the `advertise_address` of the node that restores.
+    #[arg(long, value_name = "HOST:PORT", requires = "once")]
+    on: Option<String>,
     /// Print JSON.
     #[arg(long)]
     json: bool,
+}
+
+/// The name becomes that of an object and of a file.
+fn parse_restore_name(name: &str) -> Result<String, &'static str> {
+    let is_valid = name.len() <= 63
+        && name.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-'));
+    is_valid
+        .then(|| name.to_owned())
+        .ok_or("use up to 63 letters, digits, `.`, `_` and `-`, such as 2026-03-02")
 }
 
 impl BackupCommand {
@@ -141,7 +159,8 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
                 off_runtime(move || Report::of(&source, &KeyRing::given(KeySource::of(&config))?)).await?;
             print(&report, json, "is valid")
         }
-        BackupCommand::Restore(args) if target::is_named_by(&args.source) => {
+        // With --once, a node that has data must start even if the target's directory is missing.
+        BackupCommand::Restore(args) if args.once.is_some() || target::is_named_by(&args.source) => {
             Box::pin(target::restore(config, args)).await
         }
         BackupCommand::Restore(args) => Box::pin(restore_file(config, args)).await,

@@ -180,6 +180,8 @@ pub(super) fn create_cluster(
 
     let (identity, (dropped, pending)) =
         seed(&plan, put_files, load_rows, change).map_err(|error| error.to_string())?;
+    // The node may have searched for a cluster before. A member never reads those files.
+    drop(app::nodes::forget(&config.data_dir));
     let data = config.data_dir.clone();
     Ok(NewCluster { data, identity, source, dropped, pending, ahead_ms, test_url: test_url.cloned() })
 }

@@ -13,6 +13,7 @@ mod old_records;
 mod read_lease;
 mod replacing;
 mod restarts;
+mod restored;
 mod setup;
 mod zones;
 

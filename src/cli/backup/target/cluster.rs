@@ -1,5 +1,7 @@
 //! Restores a target as a new cluster.
 
+mod once;
+
 use std::convert::Infallible;
 
 use conclave_cluster::offline;
@@ -16,6 +18,13 @@ use crate::config::Config;
 use crate::terminal::note;
 
 pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Failure> {
+    match args.once.as_deref().zip(args.on.as_deref()) {
+        Some((name, on)) => once::run(&config, args, name, on).await,
+        None => restore_now(config, args).await,
+    }
+}
+
+async fn restore_now(config: Config, args: &RestoreArgs) -> Result<(), Failure> {
     let test_url = args.copy.url(&config)?;
     if args.options.dry_run {
         return preview(&config, args).await;
