@@ -7,6 +7,11 @@
 # The nodes find each other by the names in CONCLAVE_DISCOVER and make one cluster, in whatever order they start; with
 # data they just go on. All of them hold the same two secrets, files that `conclave init-secrets` makes once.
 #
+# After all volumes are lost, restore before `up`. Add the settings of your bucket with a second file, as
+# docs/operate/containers.md shows:
+#
+#   docker compose -f docker-compose.cluster.yml -f cluster-override.yml run --rm node-1 backup restore s3://BUCKET/PREFIX
+#
 # Two networks: `peers`, for the nodes among themselves and without a way out, and `front`, for the ports below, on
 # which they do not reach each other. Cutting a node off `peers` parts it from the others while clients still reach it.
 # Nothing is written outside the data folder, so no tmpfs is needed.

@@ -9,10 +9,14 @@
 #   scripts/cluster.sh heal                ends all cuts, starts what was killed, waits until all nodes are ready
 #   scripts/cluster.sh rolling-restart     replaces one container after the other, also by a newer image or new secrets
 #   scripts/cluster.sh down [--volumes]    stops and removes the containers; --volumes (it asks) also the data
+#   scripts/cluster.sh restore TARGET      after all data is lost: restores a backup target, and starts the nodes. Flags of
+#                                          `conclave backup restore`: --history ID, --to POINT, --keep-api-keys,
+#                                          --keep-disabled, --accept-loss, --dry-run
 #
 # From the environment: CLUSTER_PORT, HTTP of node 1 [8080], the others follow; CLUSTER_PROJECT, a name that keeps
 # clusters apart [conclave]; CLUSTER_SECRETS, the folder of the secrets [cluster-secrets, beside this file's folder];
-# CLUSTER_IMAGE [conclave].
+# CLUSTER_IMAGE [conclave]; CLUSTER_OVERRIDE, a Compose file with your own settings, such as a backup target
+# [cluster-override.yml beside docker-compose.cluster.yml, if it exists].
 set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 
@@ -21,6 +25,8 @@ port=${CLUSTER_PORT:-8080}
 project=${CLUSTER_PROJECT:-conclave}
 image=${CLUSTER_IMAGE:-conclave}
 secrets=${CLUSTER_SECRETS:-$here/cluster-secrets}
+override=${CLUSTER_OVERRIDE:-}
+[ -n "$override" ] || [ ! -e "$here/cluster-override.yml" ] || override=$here/cluster-override.yml
 # How long a node may take to be ready.
 patience=${CLUSTER_PATIENCE:-120}
 
@@ -34,7 +40,7 @@ compose() {
   docker compose version > /dev/null 2>&1 || tool=(docker-compose)
   CLUSTER_IMAGE=$image CLUSTER_SECRETS=$secrets \
     CLUSTER_PORT_1=$port CLUSTER_PORT_2=$((port + 1)) CLUSTER_PORT_3=$((port + 2)) \
-    "${tool[@]}" -p "$project" -f "$here/docker-compose.cluster.yml" "$@"
+    "${tool[@]}" -p "$project" -f "$here/docker-compose.cluster.yml" ${override:+-f "$override"} "$@"
 }
 
 need_docker() {
@@ -51,6 +57,14 @@ url() { printf 'http://127.0.0.1:%s' $((port + $1 - 1)); }
 # The container of node $1, running or not; empty when there is none.
 container() {
   docker ps -aq --filter "label=com.docker.compose.project=$project" --filter "label=com.docker.compose.service=node-$1"
+}
+
+# Only those of the nodes: an override may add one for backups.
+data_volumes() {
+  local node
+  for node in "${nodes[@]}"; do
+    docker volume ls -q --filter "label=com.docker.compose.project=$project" --filter "label=com.docker.compose.volume=data-$node"
+  done
 }
 
 state() { docker inspect -f '{{.State.Status}}' "$1"; }
@@ -126,9 +140,9 @@ make_secrets() {
   if [ -e "$secrets/authority.pem" ] && [ -e "$secrets/conclave.kek" ]; then return; fi
   [ ! -e "$secrets" ] || die "$secrets is there without authority.pem or conclave.kek: put them back, or remove it"
   # New ones would not open the data.
-  local volume
-  volume=$(docker volume ls -q --filter "label=com.docker.compose.project=$project" | head -n 1)
-  [ -z "$volume" ] || die "the secrets are missing in $secrets, and there is data that only they open:
+  local volumes
+  volumes=$(data_volumes)
+  [ -z "$volumes" ] || die "the secrets are missing in $secrets, and there is data that only they open:
 put them back, or give up the data with 'scripts/cluster.sh down --volumes'"
   local beside
   beside=$(mktemp -d "$(dirname "$secrets")/.cluster-secrets.XXXXXX")
@@ -154,11 +168,15 @@ need_ports() {
   done
 }
 
-up() {
+need_image() {
   if ! docker image inspect "$image" > /dev/null 2>&1; then
     say "there is no image $image: building it"
     "$here/scripts/image.sh" "${image%:latest}"
   fi
+}
+
+up() {
+  need_image
   make_secrets
   need_ports
   compose up -d
@@ -172,19 +190,57 @@ The API reference is at $(url 1)/docs.
   docker exec "$(container 1)" /conclave setup 2> /dev/null || say "Sign in at http://localhost:$port."
 }
 
+remove_data_volumes() {
+  local volume
+  for volume in $(data_volumes); do docker volume rm "$volume" > /dev/null; done
+}
+
+# Restores into node 1 while no node runs. The others then find it, and cannot form a cluster without it.
+restore() {
+  case ${1:-} in '' | -*) die "say which backup target, such as s3://BUCKET/PREFIX" ;; esac
+  local arguments=("$@") is_dry_run='' volumes
+  shift
+  # With another flag, the command could succeed without a cluster that the other nodes can join.
+  while [ "$#" -gt 0 ]; do
+    case $1 in
+      --history | --to) [ "$#" -gt 1 ] || die "$1 requires a value"; shift ;;
+      --history=* | --to=* | --keep-api-keys | --keep-disabled | --accept-loss) ;;
+      --dry-run) is_dry_run=yes ;;
+      *) usage ;;
+    esac
+    shift
+  done
+
+  if [ ! -e "$secrets/authority.pem" ] || [ ! -e "$secrets/conclave.kek" ]; then
+    die "a restore requires your copy of authority.pem and conclave.kek in $secrets"
+  fi
+  volumes=$(data_volumes)
+  [ -z "$volumes" ] || [ -n "$is_dry_run" ] ||
+    die "the cluster '$project' still has data: to replace it, run 'scripts/cluster.sh down --volumes' first"
+  need_image
+  need_ports
+
+  # Without the volumes of a failed attempt, the command can be repeated.
+  [ -n "$volumes" ] || trap remove_data_volumes EXIT
+  compose run --rm --no-deps node-1 backup restore "${arguments[@]}" || die "nothing was restored"
+  [ -z "$is_dry_run" ] || return 0
+  trap - EXIT
+  up
+}
+
 down() {
-  local volumes=() answer
+  local answer
   case "${1:-}" in
     '') ;;
     --volumes)
       if [ "${2:-}" != --yes ]; then
         read -r -p "Remove all data of the cluster '$project'? Type its name: " answer || true
         [ "${answer:-}" = "$project" ] || die "nothing was done"
-      fi
-      volumes=(--volumes) ;;
+      fi ;;
     *) usage ;;
   esac
-  compose down "${volumes[@]}"
+  compose down
+  [ -z "${1:-}" ] || remove_data_volumes
 }
 
 status() {
@@ -258,12 +314,13 @@ rolling_restart() {
 command=$1
 shift
 case $command in
-  up | down | status | logs | kill | partition | heal | rolling-restart) need_docker ;;
+  up | down | restore | status | logs | kill | partition | heal | rolling-restart) need_docker ;;
   *) usage ;;
 esac
 case $command in
   up) up ;;
   down) down "$@" ;;
+  restore) restore "$@" ;;
   status) status ;;
   logs) compose logs --follow --tail 100 ${1:+"node-$1"} ;;
   kill) kill_node "$@" ;;

@@ -14,6 +14,8 @@ resources:
   - statefulset.yaml
   - disruption.yaml
   - network.yaml
+# To restore a backup target after all volumes were lost:
+# components: [restore]
 # Where the image is pushed to, and which version runs: change the tag to upgrade, one pod after the other.
 images:
   - name: conclave

@@ -72,6 +72,21 @@ backup:
     # Default: AWS STS for Amazon S3, otherwise the endpoint above.
     stsEndpoint: ""
 
+# Restores backup.target after all volumes were lost. While a name is set, the pods never form an empty cluster.
+restore:
+  # Any name that the target has not seen yet, such as today's date. Each name restores once.
+  name: ""
+  # The ID of a history or its cluster, in quotes. Required if the target has several, as after an earlier restore.
+  history: ""
+  # A revision, or a time such as 2026-03-02 09:14Z. Default: the newest point.
+  to: ""
+  # Otherwise, all API keys and client secrets are deleted.
+  keepApiKeys: false
+  # With `to`: enable no user or service account that was disabled or deleted since.
+  keepDisabled: false
+  # Continue if damage or a gap in the target loses changes.
+  acceptLoss: false
+
 serviceAccount:
   # Such as eks.amazonaws.com/role-arn, with which EKS mounts a web identity token itself.
   annotations: {}

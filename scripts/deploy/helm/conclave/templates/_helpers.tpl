@@ -146,3 +146,74 @@ A configuration file for each pod. A node does not start without its file, so th
   value: /run/ca-bundle/ca-certificates.crt
 {{- end }}
 {{- end }}
+
+{{/* What the node and its restore share, so that both have the same settings and files. */}}
+{{- define "conclave.container" -}}
+{{- with .Values.image }}
+{{- /* A commit hash can be all digits, and Helm would print 1234567 as 1.234567e+06. */}}
+{{- $tag := ternary (toJson .tag) .tag (has (kindOf .tag) (list "int64" "float64")) }}
+image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ $tag | default $.Chart.AppVersion }}{{ end }}"
+imagePullPolicy: {{ .pullPolicy }}
+{{- end }}
+env:
+  {{- include "conclave.env" . | nindent 2 }}
+  {{- with .Values.extraEnv }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+resources:
+  {{- toYaml .Values.resources | nindent 2 }}
+volumeMounts:
+  - name: data
+    mountPath: /var/lib/conclave
+  - name: secrets
+    mountPath: /run/secrets/conclave
+    readOnly: true
+  {{- if .Values.ldap.enabled }}
+  - name: ldap-tls
+    mountPath: /run/secrets/ldap-tls
+    readOnly: true
+  {{- end }}
+  {{- if .Values.caBundle.configMap }}
+  - name: ca-bundle
+    mountPath: /run/ca-bundle
+    readOnly: true
+  {{- end }}
+  {{- if .Values.pods }}
+  - name: pod-settings
+    mountPath: /run/pod-settings
+    readOnly: true
+  {{- end }}
+  {{- if ((.Values.backup).webIdentity).enabled }}
+  - name: backup-identity
+    mountPath: /run/secrets/backup-identity
+    readOnly: true
+  {{- end }}
+  {{- with .Values.extraVolumeMounts }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+{{- end }}
+
+{{/* All pods have the same command. Only the first one restores, and the others wait until they have joined it. */}}
+{{- define "conclave.restoreArgs" -}}
+{{- $name := include "conclave.name" . -}}
+- backup
+- restore
+- $(CONCLAVE_BACKUP_TARGET)
+- --on={{ $name }}-0.{{ $name }}-peers.$(POD_NAMESPACE).svc:9080
+{{- range $flag, $value := dict "once" .Values.restore.name "history" .Values.restore.history "to" .Values.restore.to }}
+{{- if not (has (toJson $value) (list "null" `""`)) }}
+- --{{ $flag }}
+- {{ include "conclave.value" $value }}
+{{- end }}
+{{- end }}
+{{- range $flag, $isSet := dict "keep-api-keys" .Values.restore.keepApiKeys "keep-disabled" .Values.restore.keepDisabled "accept-loss" .Values.restore.acceptLoss }}
+{{- if $isSet }}
+- --{{ $flag }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -48,20 +48,17 @@ spec:
         {{- range .Values.topologySpreadConstraints }}
         {{- merge (dict "labelSelector" (dict "matchLabels" (deepCopy $selector))) . | list | toYaml | nindent 8 }}
         {{- end }}
+      {{- if (.Values.restore).name }}
+      initContainers:
+        - name: restore
+          args:
+            {{- include "conclave.restoreArgs" . | nindent 12 }}
+          {{- include "conclave.container" . | trim | nindent 10 }}
+      {{- end }}
       containers:
         - name: conclave
-          {{- with .Values.image }}
-          {{- /* A commit hash can be all digits, and Helm would print 1234567 as 1.234567e+06. */}}
-          {{- $tag := ternary (toJson .tag) .tag (has (kindOf .tag) (list "int64" "float64")) }}
-          image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ $tag | default $.Chart.AppVersion }}{{ end }}"
-          imagePullPolicy: {{ .pullPolicy }}
-          {{- end }}
           args: [start]
-          env:
-            {{- include "conclave.env" . | nindent 12 }}
-            {{- with .Values.extraEnv }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+          {{- include "conclave.container" . | trim | nindent 10 }}
           ports:
             - name: http
               containerPort: 8080
@@ -94,42 +91,6 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
-          resources:
-            {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
-            - name: data
-              mountPath: /var/lib/conclave
-            - name: secrets
-              mountPath: /run/secrets/conclave
-              readOnly: true
-            {{- if .Values.ldap.enabled }}
-            - name: ldap-tls
-              mountPath: /run/secrets/ldap-tls
-              readOnly: true
-            {{- end }}
-            {{- if .Values.caBundle.configMap }}
-            - name: ca-bundle
-              mountPath: /run/ca-bundle
-              readOnly: true
-            {{- end }}
-            {{- if .Values.pods }}
-            - name: pod-settings
-              mountPath: /run/pod-settings
-              readOnly: true
-            {{- end }}
-            {{- if ((.Values.backup).webIdentity).enabled }}
-            - name: backup-identity
-              mountPath: /run/secrets/backup-identity
-              readOnly: true
-            {{- end }}
-            {{- with .Values.extraVolumeMounts }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
       volumes:
         - name: secrets
           secret:

@@ -61,6 +61,14 @@
   {{- $_ := set $variables .name "remove one of its entries" }}
 {{- end }}
 
+{{- $restore := .Values.restore | default dict }}
+{{- if and $restore.name (not (hasKey $variables "CONCLAVE_BACKUP_TARGET")) }}
+  {{- $errors = append $errors "restore.name requires backup.target, from which it restores" }}
+{{- end }}
+{{- if and (not $restore.name) (compact (values $restore)) }}
+  {{- $errors = append $errors "restore.name is required for the other values in restore: without it, empty pods form an empty cluster" }}
+{{- end }}
+
 {{- /* A variable takes precedence over the configuration file, even if it is empty. */ -}}
 {{- range $ordinal, $pod := .Values.pods }}
   {{- if and (get ($pod | default dict) "zone") (hasKey $variables "CONCLAVE_ZONE") }}
