@@ -18,6 +18,10 @@ def secret(name):
     return {key: base64.b64decode(value).decode() for key, value in get(f"secret/{name}")["data"].items()}
 
 
+def expand(text, variables):
+    return re.sub(r"\$\$|\$\((\w+)\)", lambda m: variables.get(m[1], m[0]) if m[1] else "$", text)
+
+
 def environment(container, fields):
     variables = {}
     for variable in container["env"]:
@@ -33,12 +37,14 @@ def environment(container, fields):
                     continue
                 value = data[source["key"]]
             case _:
-                value = re.sub(r"\$\$|\$\((\w+)\)", lambda m: variables.get(m[1], m[0]) if m[1] else "$", variable["value"])
+                value = expand(variable["value"], variables)
         variables[variable["name"]] = value
     return variables
 
 
 def files_of(volume):
+    if "persistentVolumeClaim" in volume:
+        return {}, None
     if "secret" in volume:
         return secret(volume["secret"]["secretName"]), volume["secret"]["defaultMode"]
     source = volume["configMap"]
@@ -63,9 +69,16 @@ class Kubelet:
         """Starts or replaces pods, and waits until their probes pass."""
         stateful_set = get(f"statefulset/{self.name}")
         self.stop(*(self.containers.keys() & ordinals))
+        pod = stateful_set["spec"]["template"]["spec"]
+        [container] = pod["containers"]
+        [first, *following] = [*pod.get("initContainers", []), container]
         for ordinal in ordinals:
-            self.containers[ordinal] = self.runtime.start(self.prepare_container(stateful_set, ordinal))
-        [container] = stateful_set["spec"]["template"]["spec"]["containers"]
+            self.containers[ordinal] = self.runtime.start(self.prepare_container(stateful_set, first, ordinal))
+        # An init container may wait for the node of a lower ordinal.
+        for ordinal in sorted(ordinals):
+            for each in following:
+                self.finish(ordinal)
+                self.containers[ordinal] = self.runtime.start(self.prepare_container(stateful_set, each, ordinal))
         paths = [container[f"{probe}Probe"]["httpGet"]["path"] for probe in ("startup", "liveness", "readiness")]
         self.wait(lambda: all(self.request(ordinal, path)[0] == 200 for ordinal in ordinals for path in paths))
 
@@ -73,9 +86,13 @@ class Kubelet:
         for ordinal in ordinals:
             self.runtime.stop(self.containers.pop(ordinal))
 
-    def prepare_container(self, stateful_set, ordinal):
+    def finish(self, ordinal):
+        self.wait(lambda: not self.runtime.is_running(self.containers[ordinal]))
+        assert self.runtime.exit_status(self.containers[ordinal]) == 0, self.logs()
+        self.stop(ordinal)
+
+    def prepare_container(self, stateful_set, container, ordinal):
         pod = stateful_set["spec"]["template"]["spec"]
-        [container] = pod["containers"]
         ids = pod["securityContext"]
         name = f"{self.name}-{ordinal}"
         namespace = stateful_set["metadata"]["namespace"]
@@ -92,10 +109,11 @@ class Kubelet:
                 (path / file).write_text(text)
                 (path / file).chmod(mode)
 
+        variables = environment(container, {"metadata.name": name, "metadata.namespace": namespace})
         return Container(
             image=container["image"],
-            arguments=container["args"],
-            variables=environment(container, {"metadata.name": name, "metadata.namespace": namespace}),
+            arguments=[expand(argument, variables) for argument in container["args"]],
+            variables=variables,
             ids=ids,
             dns_names=[domain, f"{name}.{domain}"],
             root=self.directory / name,

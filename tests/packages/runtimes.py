@@ -71,6 +71,9 @@ class Docker:
     def is_running(self, pod):
         return json.loads(run("docker", "inspect", pod))[0]["State"]["Running"]
 
+    def exit_status(self, pod):
+        return json.loads(run("docker", "inspect", pod))[0]["State"]["ExitCode"]
+
     def request(self, pod, path, body, headers):
         [state] = json.loads(run("docker", "inspect", pod))
         address = state["NetworkSettings"]["Networks"][self.network]["IPAddress"]
@@ -154,6 +157,9 @@ class Namespaces:
 
     def is_running(self, pod):
         return self.processes[pod].poll() is None
+
+    def exit_status(self, pod):
+        return self.processes[pod].returncode
 
     def request(self, pod, path, body, headers):
         options = ["-sS", "--noproxy", "*", "--max-time", "30", "--write-out", "%{http_code}"]

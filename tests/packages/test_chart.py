@@ -216,6 +216,37 @@ class Backups(unittest.TestCase):
                 render(REQUIRED | values)
 
 
+class Restores(unittest.TestCase):
+    VALUES = EXAMPLE | {"backup": {"target": "s3://acme", "webIdentity": {"enabled": True}}, "pods": [{"zone": "a"}]}
+
+    def test_the_restore_has_the_settings_and_files_of_the_node(self):
+        spec = pod(render(self.VALUES | {"restore": {"name": "first"}}))
+        [restore], [node] = spec["initContainers"], spec["containers"]
+        self.assertEqual(restore["args"][-2:], ["--once", "first"])
+        for field in ("image", "imagePullPolicy", "env", "securityContext", "resources", "volumeMounts"):
+            self.assertEqual(restore[field], node[field], field)
+
+    def test_choices_become_flags(self):
+        switches = dict.fromkeys(["keepApiKeys", "keepDisabled", "acceptLoss"], True)
+        for point, expected in [(48211000, "48211000"), (0, "0"), ("2026-03-02 09:14Z", "2026-03-02 09:14Z")]:
+            restore = switches | {"name": 20260302, "history": "0123", "to": point}
+            arguments = pod(render(self.VALUES | {"restore": restore}))["initContainers"][0]["args"]
+            self.assertEqual(arguments[4:10], ["--history", "0123", "--once", "20260302", "--to", expected])
+            self.assertEqual(arguments[10:], ["--accept-loss", "--keep-api-keys", "--keep-disabled"])
+
+    def test_values_of_an_earlier_chart_render(self):
+        self.assertEqual(render(REQUIRED | {"restore": None}), render(REQUIRED))
+
+    def test_mistakes_are_named(self):
+        for values, message in [
+            (REQUIRED | {"restore": {"name": "first"}}, "requires backup.target"),
+            (self.VALUES | {"restore": {"keepApiKeys": True}}, "restore.name is required"),
+            (self.VALUES | {"restore": {"name": "../first"}}, "name"),
+        ]:
+            with self.subTest(message), self.assertRaisesRegex(CommandError, message):
+                render(values)
+
+
 class Zones(unittest.TestCase):
     def test_the_examples_of_the_manual_render(self):
         examples = re.findall(r"```yaml\n(.*?)```", (PROJECT / "docs/operate/kubernetes.md").read_text(), re.DOTALL)[1:]

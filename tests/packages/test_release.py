@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import tempfile
 import unittest
 from pathlib import Path
@@ -44,6 +45,7 @@ class DryRun(unittest.TestCase):
             "service": {"type": "LoadBalancer", "port": 80, "externalTrafficPolicy": "Local", "annotations": {"a": "true"}},
             "ingress": {"enabled": True, "annotations": {"b": "1"}, "paths": {"/api": None}},
             "backup": {"target": "s3://fernway/conclave", "webIdentity": {"enabled": True, "roleArn": "arn:role"}},
+            "restore": {"name": "2026-03-02", "to": 48211, "keepApiKeys": True},
             "zoneLabel": "topology.kubernetes.io/zone",
             "pods": [{"leaderPriority": 100}],
             "topologySpreadConstraints": [],
@@ -94,6 +96,7 @@ class Release(unittest.TestCase):
         for step in (self.upgrade_without_the_administrators_secret, self.scale_up, self.scale_down, self.reinstall):
             step()
             self.assert_signed_in(token)
+        self.restore()
 
     def install(self):
         self.upgrade()
@@ -139,3 +142,34 @@ class Release(unittest.TestCase):
         self.upgrade()
         # In another order, so that the pods swap IP addresses.
         self.pods.start(2, 0, 1)
+
+    def restore(self):
+        self.upgrade(
+            backup={"target": "/backups"},
+            extraVolumes=[{"name": "backups", "persistentVolumeClaim": {"claimName": "backups"}}],
+            extraVolumeMounts=[{"name": "backups", "mountPath": "/backups"}],
+        )
+        self.pods.start(0, 1, 2)
+        self.pods.wait(lambda: "to_revision" in self.pods.conclave(1, "backup", "list", "--json"))
+
+        helm("uninstall", "sso")
+        self.pods.stop(0, 1, 2)
+        # These pods share no volume, so the first one gets what the preferred leader has stored.
+        shutil.rmtree(self.directory / "sso-conclave-0/backups")
+        (self.directory / "sso-conclave-1/backups").rename(self.directory / "sso-conclave-0/backups")
+        self.delete_volumes(0, 1, 2)
+        self.upgrade(restore={"name": "drill", "keepApiKeys": True})
+        self.pods.start(2, 1, 0)
+        self.wait_for_voters(3)
+        status, session = self.pods.request(2, f"{API}/sign-in", {"login": "maya", "password": PASSWORD})
+        self.assertEqual(status, 200, session)
+
+        # A second restore would end this session.
+        self.pods.stop(0)
+        self.delete_volumes(0)
+        self.pods.start(0)
+        self.assert_signed_in(session["access_token"])
+
+    def delete_volumes(self, *ordinals):
+        for ordinal in ordinals:
+            shutil.rmtree(self.directory / f"sso-conclave-{ordinal}/var/lib/conclave")

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # The story of docker-compose.cluster.yml, in real containers and under the control of scripts/cluster.sh: all nodes
 # start at once and make one cluster; each takes writes; one is killed, one (the leader, too) is cut off and must refuse
-# while the others go on; a rolling restart under writes loses nothing; data outlives down and up, and goes with
-# `down --volumes`.
+# while the others go on; a rolling restart under writes loses nothing; data outlives down and up, goes with
+# `down --volumes`, and comes back with `restore`.
 #
 # Needs a Docker engine with Compose, and curl. Builds its own image from the static binary in BIN; a cluster
 # or image of yours is not touched. PORT [18480] and the two above must be free.
@@ -171,11 +171,35 @@ quietly down
 [ -z "$(container 1)" ] || die "down left a container"
 mv "$CLUSTER_SECRETS" "$work/elsewhere"
 refuses "the secrets are missing" up
+refuses "requires your copy" restore /backups
 mv "$work/elsewhere" "$CLUSTER_SECRETS"
+export CLUSTER_OVERRIDE=$here/tests/suites/compose/override.yml BACKUPS=$work/backups
+install -d -m 777 "$BACKUPS"
 quietly up
 everywhere through-1
 everywhere "$(tail -n 1 "$work/acknowledged")"
 say "down and up: everything is there; without the secrets 'up' refuses"
+
+is_stored() {
+  local stored
+  stored=$(docker exec "$(container 1)" /conclave backup list --json | jq '.ranges[-1].to_revision')
+  [ "$stored" -ge "$1" ]
+}
+revision=$(curl -fsS -o /dev/null -D - -H "Authorization: Bearer $token" "${urls[0]}$base/roles/through-1" |
+  tr -d '\r' | sed -n 's/^conclave-revision: //Ip')
+until_ok 60 is_stored "$revision" || die "the backup target does not reach revision $revision"
+refuses "still has data" restore /backups
+quietly restore /backups --dry-run
+quietly down --volumes --yes
+refuses "nothing was restored" restore /backups --history ffffffffffff
+quietly restore /backups --keep-api-keys
+token=$(expect 200 POST "${urls[2]}/iam/v1/SignInAsRootUser" '' "$root" | member access_token)
+everywhere "$(tail -n 1 "$work/acknowledged")"
+write "${urls[1]}" after-restore || die "the restored cluster takes no write"
+refuses "still has data" restore /backups
+quietly rolling-restart
+everywhere after-restore
+say "restore: all three nodes have the data, and a restart keeps later writes"
 
 if cluster down --volumes < /dev/null > "$work/said" 2>&1; then die "down --volumes did not ask"; fi
 everywhere through-1

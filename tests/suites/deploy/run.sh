@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks the files that a cluster is deployed with, and the scripts, without deploying anything: against schemas, against
-# the tools that read them, and against a running node, whose settings and metrics they name.
+# the tools that read them, and against a running node, whose settings and metrics they name. Rehearses a restore with
+# their settings, as processes.
 #
 # Takes a validator of manifests and shellcheck from PyPI. Where they are not installed, it takes promtool from Debian's
 # package, and Helm and Compose from conda-forge. Where kubectl, Helm, systemd-analyze, promtool or Compose cannot be had, it
@@ -23,6 +24,10 @@ find_promtool() {
     { apt-get download prometheus || { apt-get update && apt-get download prometheus; }; } &&
     dpkg -x prometheus_*.deb . && mv usr/bin/promtool "$tools"; } > /dev/null 2>&1 || return 0
   printf '%s' "$tools/promtool"
+}
+
+rehearse() {
+  BIN=$bin PYTHONPATH=$here/tests/packages python3 "$here/tests/suites/deploy/test_restores.py" "$@" || die "a restore fails: $*"
 }
 
 say "scripts"
@@ -68,6 +73,7 @@ if command -v helm > /dev/null || command -v micromamba > /dev/null; then
   source "$here/scripts/deploy/helm/tools.sh"
   use_helm
   python3 "$here/tests/packages/test_chart.py" || die "the chart is wrong, or differs from the manifests"
+  rehearse Chart Kustomize
 else
   skipped "the chart: there is neither helm nor micromamba"
 fi
@@ -84,6 +90,7 @@ if command -v "${compose[0]}" > /dev/null; then
   touch "$work/secrets/authority.pem" "$work/secrets/conclave.kek"
   CLUSTER_SECRETS=$work/secrets "${compose[@]}" -f "$here/docker-compose.cluster.yml" config > "$work/compose.yaml" ||
     die "Compose refuses the file"
+  CLUSTER_SECRETS=$work/secrets COMPOSE=${compose[*]} rehearse Compose
 else
   skipped "the compose file: there is neither Compose nor micromamba"
 fi
