@@ -105,7 +105,7 @@ pub const SETTINGS: [Setting; 98] = [
     setting(
         "authority_file",
         "",
-        "PEM file with the cluster's certificate authority (CA) and its key, see `conclave init-secrets`",
+        "PEM file with the cluster's certificate authority (CA) and its key, see `conclave init-secrets`; after a restore, it only authenticates the discovery",
     ),
     setting(
         "learner",

@@ -1,7 +1,7 @@
 //! Commands that need no node: creating a new cluster from a backup, and listing the backups in a folder.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io;
@@ -16,13 +16,14 @@ use serde_json::{Value, json};
 
 use super::{Report, describe_left_to_do, records_in, test_copy};
 use crate::Failure;
+use crate::app::backups::foreign_secret::ForeignSecret;
 use crate::app::{self, KeyRing};
 use crate::auth::key_file::KeySource;
-use crate::auth::seal::{Sealer, key_of};
+use crate::auth::seal::Sealer;
 use crate::config::Config;
 use crate::domain::audit::{Block, Trail};
 use crate::domain::restore::{self, Dropped, MovedTrail, Pending, Renewal};
-use crate::domain::{AccountId, Label, Read, Rejection, Timestamp, account, level, reseal};
+use crate::domain::{AccountId, Label, Read, Rejection, Timestamp, level};
 use crate::replica::Rules;
 
 /// Why a backup cannot be restored as a cluster.
@@ -291,22 +292,9 @@ fn check_level(rows: &dyn Read, known: u32) -> Result<(), Unusable> {
 }
 
 /// Checks whether the available keys decrypt the secrets in the rows. Otherwise the node would notice it only after its start.
-pub(super) fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
-    let at_hand: BTreeSet<_> = sealer.key_ids().collect();
-    let mut next = account::next(rows, None);
-    while let Some(account) = next {
-        next = account::next(rows, Some(account));
-        if account == AccountId::CLUSTER {
-            continue;
-        }
-        for (secret, sealed) in reseal::list(rows, account)? {
-            if let Some(id) = key_of(sealed.as_bytes()).filter(|id| !at_hand.contains(id)) {
-                let what = format!("{secret:?} of account {account}");
-                return Err(Unusable::SealedOtherwise { what, id: id.to_string() });
-            }
-        }
-    }
-    Ok(())
+fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
+    let Some(ForeignSecret { account, secret, key }) = ForeignSecret::find(rows, sealer)? else { return Ok(()) };
+    Err(Unusable::SealedOtherwise { what: format!("{secret:?} of account {account}"), id: key.to_string() })
 }
 
 /// Lists the backups in a folder, newest first.

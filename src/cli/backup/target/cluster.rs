@@ -68,7 +68,6 @@ async fn restore_now(config: Config, args: &RestoreArgs) -> Result<(), Failure> 
 async fn preview(config: &Config, args: &RestoreArgs) -> Result<(), Failure> {
     let target = OpenTarget::open(config, Some(&args.source), args.point.history.as_deref()).await?;
     let point = reach_point(&target, args, None).await?;
-    local::check_sealed(&point.state.view(), &target.keys.sealer())?;
 
     if args.json {
         println!("{}", point.summary.add_to_json(json!({}), true));

@@ -157,7 +157,7 @@ impl NamedRestore<'_> {
     }
 
     fn storage(&self) -> Result<Storage, Failure> {
-        open_storage(self.config, Some(&self.args.source))
+        Ok(open_storage(self.config, Some(&self.args.source))?.patient())
     }
 }
 
