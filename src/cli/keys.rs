@@ -2,12 +2,17 @@
 //!
 //! ```text
 //! conclave keys add        on one machine: a new key, last in the key file; copy the file to all nodes
+//! conclave keys confirm    on one node: checks the renewed copy of the key file that is kept away from the nodes
 //! conclave keys reload     on each node: now all of them can decrypt with the new key
 //! conclave keys promote    on one machine: the last key becomes the first; copy the file to all nodes
 //! conclave keys reload     on each node: encrypts everything with the new key
 //! conclave keys status     on each node: the old key encrypts nothing any more
 //! conclave keys drop       on one machine: leaves the first key only; copy the file, reload on each node
 //! ```
+
+mod copy;
+
+use std::path::PathBuf;
 
 use clap::Subcommand;
 use serde::Deserialize;
@@ -38,7 +43,14 @@ pub(super) enum KeysCommand {
         #[command(flatten)]
         place: PlaceArgs,
     },
-    /// Move the last key of the key file to the front. It encrypts after the next `keys reload`.
+    /// Check your copy of the key file, and record that it exists. Until then, `doctor` and the console warn.
+    Confirm {
+        #[command(flatten)]
+        place: PlaceArgs,
+        /// The copy that you keep away from the nodes, or `-` for standard input. It must hold all keys of this node.
+        file: PathBuf,
+    },
+    /// Move the last key of the key file to the front. It encrypts after the next `keys reload`. Run `keys confirm` first.
     Promote {
         #[command(flatten)]
         place: PlaceArgs,
@@ -54,6 +66,7 @@ impl KeysCommand {
     pub(super) const fn place(&self) -> &PlaceArgs {
         match self {
             Self::Status { place, .. }
+            | Self::Confirm { place, .. }
             | Self::Reload { place }
             | Self::Add { place }
             | Self::Promote { place }
@@ -75,6 +88,8 @@ struct Key {
     role: String,
     data_keys: usize,
     secrets: usize,
+    /// `None` if the cluster does not ask for a copy.
+    copy_confirmed: Option<bool>,
 }
 
 /// The answer of `POST /v1/cluster/keys/reload`.
@@ -104,9 +119,20 @@ pub(super) async fn run(config: &Config, command: &KeysCommand) -> Result<(), Fa
         KeysCommand::Status { json, .. } => status(config, *json).await,
         KeysCommand::Reload { .. } => reload(config).await,
         KeysCommand::Add { .. } => edit(config, KeyEdit::Add),
+        KeysCommand::Confirm { file, .. } => copy::confirm(config, file).await,
         KeysCommand::Promote { .. } => edit(config, KeyEdit::Promote),
         KeysCommand::Drop { .. } => edit(config, KeyEdit::DropOthers),
     }
+}
+
+/// What to do about a key without a confirmed copy.
+pub(super) const CONFIRM_COPY: &str =
+    "copy the keys to a safe place away from the nodes and the backups, and run `conclave keys confirm COPY`";
+
+/// Whether the node says that the key that encrypts has no confirmed copy.
+pub(super) async fn lacks_copy(config: &Config) -> bool {
+    let keys = operator::ask(config, "GET", PATH).await.and_then(|answer| read::<Keys>(&answer));
+    keys.is_ok_and(|keys| keys.keys.first().is_some_and(|key| key.copy_confirmed == Some(false)))
 }
 
 async fn status(config: &Config, json: bool) -> Result<(), Failure> {
@@ -145,12 +171,25 @@ fn edit(config: &Config, edit: KeyEdit) -> Result<(), Failure> {
         println!("{id}  {}", if index == 0 { ENCRYPTS } else { DECRYPTS });
     }
     println!("Copy the file to all nodes, then run `conclave keys reload` on each.");
+    println!("{}", advise_on_copy(edit));
     Ok(())
+}
+
+fn advise_on_copy(edit: KeyEdit) -> String {
+    match edit {
+        KeyEdit::Add => {
+            format!("Your copy of the key file lacks the new key. Before `keys promote`, {CONFIRM_COPY}.")
+        }
+        KeyEdit::Promote => format!(
+            "After the reload, new backups require the first key. If your copy is older than `keys add`, first {CONFIRM_COPY}."
+        ),
+        KeyEdit::DropOthers => "Keep your copy of the dropped keys as long as backups need them.".to_owned(),
+    }
 }
 
 fn table(keys: &Keys) -> String {
     let mut lines = vec![format!("{:<18}{:<9}{:>9}{:>9}", "KEY", "ROLE", "DATA KEYS", "SECRETS")];
-    for Key { id, role, data_keys, secrets } in &keys.keys {
+    for Key { id, role, data_keys, secrets, .. } in &keys.keys {
         let role = shown(role);
         lines.push(format!("{id:<18}{role:<9}{data_keys:>9}{secrets:>9}"));
     }
@@ -160,7 +199,19 @@ fn table(keys: &Keys) -> String {
         count => format!("\n{count} are not encrypted with the first key: run `conclave keys reload`.\n"),
     };
     lines.push(more);
-    lines.join("\n")
+    lines.join("\n") + &describe_copies(&keys.keys)
+}
+
+fn describe_copies(keys: &[Key]) -> String {
+    let unconfirmed: Vec<&str> =
+        keys.iter().filter(|key| key.copy_confirmed == Some(false)).map(|key| key.id.as_str()).collect();
+    if unconfirmed.is_empty() {
+        return String::new();
+    }
+    format!(
+        "\nNo copy of {} is confirmed. Now, and before each `keys promote`, {CONFIRM_COPY}.\n",
+        unconfirmed.join(", ")
+    )
 }
 
 #[cfg(test)]
@@ -174,6 +225,7 @@ mod tests {
             role: role.to_owned(),
             data_keys,
             secrets,
+            copy_confirmed: None,
         };
         let (new, old) = (key("00000000000000aa", "seals", 3, 10), key("00000000000000bb", "opens", 1, 0));
         let expected = "KEY               ROLE     DATA KEYS  SECRETS\n\
@@ -183,5 +235,10 @@ mod tests {
         assert_eq!(table(&Keys { keys: vec![new, old], outdated: 1 }), expected);
         let only = Keys { keys: vec![key("00000000000000aa", "seals", 3, 10)], outdated: 0 };
         assert!(table(&only).ends_with("3       10\n"));
+
+        let copied = Key { copy_confirmed: Some(true), ..key("00000000000000aa", "seals", 3, 10) };
+        let added = Key { copy_confirmed: Some(false), ..key("00000000000000bb", "opens", 0, 0) };
+        let text = table(&Keys { keys: vec![copied, added], outdated: 0 });
+        assert!(text.contains("No copy of 00000000000000bb is confirmed"), "{text}");
     }
 }

@@ -40,7 +40,9 @@ pub use identity::{
 };
 pub use messaging::{mail, sms, webhook};
 pub use migration::{configuration, hash_key, import, password_source};
-pub use operations::{cluster, lease, node, operator, reseal, restore, setup, tenant_token, test_copy};
+pub use operations::{
+    cluster, key_copy, lease, node, operator, reseal, restore, setup, tenant_token, test_copy,
+};
 pub use protocols::{directory, federation, ldap, openid, provisioning, saml};
 use values::{address, digit, id, ip_range, secret, text, time};
 

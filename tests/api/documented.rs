@@ -363,6 +363,8 @@ async fn operators(asker: &mut Asker<'_>) {
     asker.example_of("POST /v1/cluster/accounts/{account}/reopen", &[], 400).await;
     asker.ask("POST /v1/cluster/accounts/{account}/reset-factors", &[], None, 204).await;
     asker.ask("POST /v1/cluster/accounts/{account}/suspend-policies", &[], None, 200).await;
+    asker.example_of("POST /v1/cluster/keys/confirm", &[], 204).await;
+    asker.ask("POST /v1/cluster/keys/confirm", &[], Some(json!({"keys": ["no ID"]})), 400).await;
     asker.ask("GET /v1/cluster/sign-up", &[], None, 200).await;
     let open = json!({"accounts": true, "key_accounts": true});
     asker.ask("PUT /v1/cluster/sign-up", &[], Some(open), 200).await;

@@ -353,7 +353,7 @@ impl Things {
             _ => String::new(),
         };
         let path = path + &query;
-        let body = self.mail_body(route).or_else(|| self.body(route));
+        let body = self.mail_body(route).or_else(|| key_copy_body(route)).or_else(|| self.body(route));
         Sample { name: route.name, method: route.method, path, body, key: None, account: None }
     }
 
@@ -526,6 +526,10 @@ impl Things {
             (method, _) => panic!("no sample request for {method} {}", route.pattern),
         })
     }
+}
+
+fn key_copy_body(route: &Route) -> Option<Value> {
+    (route.pattern == "/v1/cluster/keys/confirm").then(|| json!({"keys": ["9f3c61d07ab2e845"]}))
 }
 
 /// A node that no cluster has. The cluster is shared: what would change its members is asked about this one,

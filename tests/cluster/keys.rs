@@ -76,6 +76,57 @@ impl Writing {
     }
 }
 
+/// What `doctor` says about the copy of the key.
+fn key_copy(settings: &Path) -> Value {
+    let output = program().args(["doctor", "--json", "--config"]).arg(settings).output().unwrap();
+    let findings: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let check = findings["checks"].as_array().unwrap().iter().find(|check| check["name"] == "key copy");
+    check.map_or(Value::Null, |check| check["health"].clone())
+}
+
+#[tokio::test]
+async fn the_cluster_warns_until_the_key_that_encrypts_has_a_confirmed_copy() {
+    let processes = Processes::start("").await;
+    let settings = processes.settings(0);
+    let key_file = processes.data(0).with_file_name("conclave.kek");
+    let copy = processes.data(0).with_file_name("copy.kek");
+    let confirm = |input: &Path| {
+        let arguments = ["keys", "confirm", "-", "--config"];
+        program().args(arguments).arg(settings).stdin(fs::File::open(input).unwrap()).output().unwrap()
+    };
+    let on_all_nodes = |command: &str| {
+        must(&keys(settings, &[command]));
+        for node in 0..3 {
+            must(&keys(processes.settings(node), &["reload"]));
+        }
+    };
+
+    eventually("a warning", async || (key_copy(settings) == "warn").then_some(())).await;
+    assert!(!confirm(&key_file).status.success(), "the node's own file is no copy");
+    fs::copy(&key_file, &copy).unwrap();
+    must(&confirm(&copy));
+    eventually("another node knows", async || (key_copy(processes.settings(1)) == "ok").then_some(())).await;
+
+    // A rotation without a new copy.
+    on_all_nodes("add");
+    assert_eq!(key_copy(settings), "ok");
+    assert!(must(&keys(settings, &["status"])).contains("keys confirm"));
+    on_all_nodes("promote");
+    assert!(!confirm(&copy).status.success(), "the copy lacks the new key");
+    assert_eq!(key_copy(settings), "warn");
+
+    // The copy is renewed before any node has loaded the next key.
+    assert!(must(&keys(settings, &["add"])).contains("Before `keys promote`"));
+    fs::copy(&key_file, &copy).unwrap();
+    must(&keys(settings, &["confirm", copy.to_str().unwrap()]));
+    for node in 0..3 {
+        must(&keys(processes.settings(node), &["reload"]));
+    }
+    on_all_nodes("promote");
+    assert_eq!(key_copy(settings), "ok");
+    assert_eq!(status(&processes, 0)["keys"][0]["copy_confirmed"], true);
+}
+
 #[tokio::test]
 async fn a_key_is_replaced_while_three_nodes_serve() {
     let mut processes = Processes::start("snapshot_every = 100\n").await;

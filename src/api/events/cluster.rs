@@ -18,6 +18,9 @@ const EVENTS: &[Event] = &[
     Event::new("certificate.revoke", "Certificate revoked", "key")
         .target("node/2")
         .done("{actor} revoked the certificates of {node}"),
+    Event::new("cluster.confirm-key-copy", "Copy of the encryption key confirmed", "key")
+        .target("9f3c61d07ab2e845")
+        .done("{actor} confirmed a copy of the encryption key {target}"),
     Event::new("cluster.install-authority", "Certificate authority installed", "cluster")
         .done("{actor} installed the cluster’s certificate authority"),
     Event::new("cluster.install-secrets", "Cluster secrets created", "cluster")

@@ -33,6 +33,10 @@ struct ReportsView {
     reports: Vec<ReportView>,
     /// What waits for an administrator, as after a restore. `null` if the node could not read it.
     pending: Option<PendingView>,
+    /// Whether an operator has confirmed a copy of the key that this node encrypts with. Absent under `conclave dev`, in a
+    /// test copy, and until an upgrade from 0.6.0 is complete.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key_copy_confirmed: Option<bool>,
 }
 
 /// What waits for an administrator, in all accounts.
@@ -129,6 +133,7 @@ async fn reports(_: Operator, api: &Api, call: &Call) -> Result<Shown<ReportsVie
         time_ahead_ms: api.app.cluster.clocks().time_ahead_ms,
         reports: reports.into_iter().map(view_of).collect(),
         pending: find_pending(api).await,
+        key_copy_confirmed: api.app.is_key_copy_confirmed(),
     };
     Ok(Shown::new(status.revision, &view))
 }

@@ -23,6 +23,8 @@ struct Reports {
     reports: Vec<Report>,
     /// Earlier releases do not report it.
     pending: Option<pending::Pending>,
+    /// `None` if the cluster does not ask for a copy.
+    key_copy_confirmed: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -75,8 +77,18 @@ pub(super) async fn look(config: &Config) -> (bool, Vec<Check>) {
         checks.push(local::files(own.open_files, config.max_connections, "of the node"));
     }
     checks.extend(backup(config).await);
+    checks.extend(reports.key_copy_confirmed.map(key_copy));
     checks.extend(reports.pending.iter().flat_map(pending::judge));
     (true, checks)
+}
+
+fn key_copy(is_confirmed: bool) -> Check {
+    const NAME: &str = "key copy";
+    if is_confirmed {
+        return Check::ok(NAME, "a copy of the key that encrypts is confirmed");
+    }
+    let figure = "no copy of the key that encrypts is confirmed, and no backup can be restored without it";
+    Check::is(NAME, Health::Warn, figure, crate::keys::CONFIRM_COPY)
 }
 
 async fn reports(config: &Config) -> Result<Reports, Failure> {
@@ -370,7 +382,7 @@ mod tests {
     use super::*;
 
     fn reports(reports: Vec<Report>) -> Reports {
-        Reports { node: 1, time_ahead_ms: None, reports, pending: None }
+        Reports { node: 1, time_ahead_ms: None, reports, pending: None, key_copy_confirmed: None }
     }
 
     fn clock(ahead_ms: i64, round_trip_ms: u64) -> Health {

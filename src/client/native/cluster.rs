@@ -245,6 +245,17 @@ impl Client {
         Call::writing(self, &proof, Method::POST, Target::new("/v1/cluster/keys/reload"), answer)
     }
 
+    /// Records that the keys with these IDs have a copy away from the nodes. The caller must have checked the copy.
+    pub fn confirm_key_copy(
+        &self,
+        operator_token: impl Into<Secret<String>>,
+        key_ids: &[&str],
+    ) -> Call<Answer<()>, Write> {
+        let proof = Proof::Token(operator_token.into());
+        Call::writing(self, &proof, Method::POST, Target::new("/v1/cluster/keys/confirm"), nothing)
+            .json(&serde_json::json!({"keys": key_ids}))
+    }
+
     /// Searches an audit log of the cluster itself. It contains events that belong to no account, such as sign-ins to
     /// an unknown one.
     pub fn cluster_audit(

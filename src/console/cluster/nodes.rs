@@ -157,7 +157,7 @@ pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
         as_of,
         backup: overview.backup.map(|backup| (Moment::new(backup.at, overview.at), backup.node)),
         map: map(&overview.members),
-        needs: needs(&overview, target_loss.as_ref()),
+        needs: needs(&overview, target_loss.as_ref()).into_iter().chain(key_copy(page)).collect(),
         target_loss,
         cards: overview.members.iter().map(Card::new).collect(),
         round_trips: list_round_trips(&overview.members),
@@ -168,4 +168,14 @@ pub(super) async fn show(page: &Page<'_>, operator: &Operator) -> Answer {
         zone_warning: overview.zones.warn_of_join(None).map(capitalize),
     };
     page.show(&template)
+}
+
+fn key_copy(page: &Page<'_>) -> Option<Need> {
+    let text = "Without this key, no backup can be restored. Copy the keys to a safe place away from the nodes, and run \
+                conclave keys confirm with that copy on a node.";
+    (page.app.is_key_copy_confirmed() == Some(false)).then(|| Need {
+        class: class(Health::Warning),
+        what: "No confirmed copy of the encryption key".to_owned(),
+        text: text.to_owned(),
+    })
 }

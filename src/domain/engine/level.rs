@@ -255,6 +255,8 @@ pub const INDEPENDENCE: u32 = 9;
 pub const ADDRESS_RULES: u32 = 9;
 /// Operators suspend accounts, and tenant creation tokens have quotas.
 pub const SUSPENSIONS: u32 = 9;
+/// Operators confirm that the key-encryption keys have a copy.
+pub const KEY_COPIES: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

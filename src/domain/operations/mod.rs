@@ -1,6 +1,7 @@
 //! What operators do with the whole cluster: setup, nodes, read leases, restores and key rotation.
 
 pub mod cluster;
+pub mod key_copy;
 pub mod lease;
 pub mod node;
 pub mod operator;

@@ -29,7 +29,7 @@ use crate::tenant_token::{self, NewTenantToken, TenantTokenId};
 use crate::user::{self, NewUser, UserStatus};
 use crate::{
     AccountId, Action, Context, Label, Noun, Principal, Rejection, Reply, RoleName, SecretHash, UserId,
-    guard, level, role,
+    guard, key_copy, level, role,
 };
 
 /// Add new variants only at the end: the log stores variants by index.
@@ -54,6 +54,8 @@ pub enum SetupCommand {
     SetTokenQuota { token: TenantTokenId, max_accounts: Option<u32> },
     /// Suspends or resumes the account. To close it, an operator deletes its root user, as that user would.
     SetSuspended(bool),
+    /// Records that the key-encryption keys with these IDs have a copy away from the nodes.
+    ConfirmKeyCopy { keys: Vec<u64> },
 }
 
 /// The organization that a cluster is set up for.
@@ -88,6 +90,7 @@ impl Rule for SetupCommand {
             Self::SetTokenQuota { .. } | Self::SetSuspended(_) => {
                 Spec::new(level::SUSPENSIONS, Callers::System)
             }
+            Self::ConfirmKeyCopy { .. } => Spec::new(level::KEY_COPIES, Callers::System),
             Self::RevokeToken(_) => {
                 Spec::new(level::TENANT_TOKENS, Callers::System).standalone(UNAUDITED).unaudited()
             }
@@ -113,7 +116,8 @@ impl Rule for SetupCommand {
             | Self::CreateToken(_)
             | Self::RevokeToken(_)
             | Self::SetTokenQuota { .. }
-            | Self::SetSuspended(_) => vec![],
+            | Self::SetSuspended(_)
+            | Self::ConfirmKeyCopy { .. } => vec![],
         }
     }
 
@@ -124,6 +128,7 @@ impl Rule for SetupCommand {
             | Self::CreateToken(_)
             | Self::RevokeToken(_)
             | Self::SetTokenQuota { .. }
+            | Self::ConfirmKeyCopy { .. }
                 if context.account != AccountId::CLUSTER =>
             {
                 Err(Rejection::Misplaced("setup and sign-up belong to the cluster".to_owned()))
@@ -141,6 +146,7 @@ impl Rule for SetupCommand {
                 tenant_token::set_quota(context, *token, *max_accounts)
             }
             Self::SetSuspended(is_suspended) => account::set_suspended(context, *is_suspended),
+            Self::ConfirmKeyCopy { keys } => key_copy::confirm(context, keys),
             Self::UpdateAccount { slug, is_main } => {
                 account::find(context.rows, context.account)?.ok_or(Rejection::NotFound(Noun::Account))?;
                 let renamed =
@@ -166,6 +172,10 @@ impl Rule for SetupCommand {
             }
             Self::SetSuspended(true) => ("account.suspend", String::new()),
             Self::SetSuspended(false) => ("account.resume", String::new()),
+            Self::ConfirmKeyCopy { keys } => {
+                let keys: Vec<String> = keys.iter().map(|key| format!("{key:016x}")).collect();
+                ("cluster.confirm-key-copy", keys.join(", "))
+            }
             Self::CreateAccount { new, .. } | Self::CreateAccountWithToken { new, .. } => {
                 ("account.create", Principal::User(new.root.id).to_string())
             }

@@ -98,6 +98,7 @@ async fn every_operation_has_a_method_that_works() {
     assert!(client.backup_status(operator.clone()).await.unwrap().target.is_none());
     let keys = client.key_status(operator.clone()).await.unwrap();
     assert_eq!((keys.keys[0].role, keys.outdated), (SealingRole::Seals, 0));
+    client.confirm_key_copy(operator.clone(), &[&keys.keys[0].id]).await.unwrap();
     let reloaded = client.reload_keys(operator.clone()).await.unwrap().value.now;
     // Other tests make secrets meanwhile, so only their number may differ.
     assert!(

@@ -774,6 +774,8 @@ pub(crate) const LEASE_ROSTER: GlobalTable<Roster> = GlobalTable::new(0x11);
 pub(crate) const LEASE_WAITING: GlobalTable<()> = GlobalTable::new(0x12);
 /// By the number of a node, big-endian: the last value of its setting `read_lease`.
 pub(crate) const LEASE_SETTING: GlobalTable<Option<u32>> = GlobalTable::new(0x13);
+/// By the ID of a key-encryption key, big-endian: see [`crate::key_copy`].
+pub(crate) const KEY_COPY: GlobalTable<()> = GlobalTable::new(0x14);
 /// By the hash of the secret; `None` once it is revoked.
 pub(crate) const TENANT_TOKEN: GlobalTable<Option<TenantToken>> = GlobalTable::new(0x1e);
 /// By token ID. It outlives the token, like the next two.

@@ -545,7 +545,8 @@ impl SetupCommand {
             | Self::UpdateAccount { .. }
             | Self::CreateToken(_)
             | Self::CreateAccountWithToken { .. }
-            | Self::SetTokenQuota { .. } => false,
+            | Self::SetTokenQuota { .. }
+            | Self::ConfirmKeyCopy { .. } => false,
             Self::RevokeToken(_) => true,
             Self::SetSuspended(is_suspended) => *is_suspended,
         }

@@ -409,6 +409,8 @@ fn cluster_rows(rows: &mut MemoryRows, text: &mut String) {
     put("TOKEN_ACCOUNT", rows, text);
     tables::ACCOUNT_TOKEN.put(rows, b"account", &setup::tenant_token().id).unwrap();
     put("ACCOUNT_TOKEN", rows, text);
+    tables::KEY_COPY.put(rows, b"key", &()).unwrap();
+    put("KEY_COPY", rows, text);
 }
 
 /// Removes the only row and writes it to the text.

@@ -45,5 +45,6 @@ pub(super) fn commands() -> Vec<SetupCommand> {
         SetupCommand::CreateAccountWithToken { new, slug: Some(slug()), secret: secret() },
         SetupCommand::SetTokenQuota { token: id, max_accounts: Some(300) },
         SetupCommand::SetSuspended(true),
+        SetupCommand::ConfirmKeyCopy { keys: vec![300] },
     ]
 }
