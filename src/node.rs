@@ -5,6 +5,7 @@ mod bootstrap;
 mod figures;
 mod ldap;
 mod mark;
+mod paths;
 mod reload;
 
 use std::num::NonZeroUsize;
@@ -31,7 +32,7 @@ use crate::auth::hasher::{Hasher, HasherConfig};
 use crate::auth::key_file::{KekError, KeySource};
 use crate::auth::keys::KeyError;
 use crate::auth::phc::{BadHashParams, HashParams};
-use crate::config::{Config, LdapPorts};
+use crate::config::{Config, LdapPorts, VolatilePath};
 use crate::domain::Lifetime;
 use crate::domain::level::{LEVEL, OPERATIONS};
 use crate::http::metrics::HttpMetrics;
@@ -68,6 +69,8 @@ pub enum NodeError {
     Folder(FolderError),
     #[error(transparent)]
     LostData(LostData),
+    #[error("{error}: {obstacle}")]
+    DataDirectory { error: Box<NodeError>, obstacle: String },
     #[error(
         "{} holds no data, but {} beside the configuration file does. A relative `data_dir` is resolved against \
          the working directory: start the node there, or set `data_dir` to the full path",
@@ -139,14 +142,18 @@ impl Node {
             config.ldap_tls.as_ref().map(|files| Tls::open(&files.certificate, &files.key)).transpose()?;
         let breached = config.breached_passwords.as_deref().map(BreachedPasswords::open).transpose()?;
         let admin = admin::first(config, breached.as_ref()).map_err(NodeError::FirstAdmin)?;
-        let founds = bootstrap::found_or_join(config, &*clock).await?;
+        let volatile_paths = paths::warn(config).await;
+
+        let explain = |error| paths::explain(config, error);
+        let founds = bootstrap::found_or_join(config, &*clock).await.map_err(explain)?;
         let keyring = Arc::new(KeyRing::open(KeySource::of(config), &config.data_dir, founds)?);
         let hasher = Hasher::start(hasher_config(config)?).map_err(NodeError::Hasher)?;
         // Takes about 20 ms. In the background, so that the first password does not wait for it.
         drop(tokio::task::spawn_blocking(guesses::warm_up));
 
-        let cluster =
-            Cluster::start(cluster_config(config, keyring.clone()), Arc::new(Rules), clock.clone()).await?;
+        let cluster = Cluster::start(cluster_config(config, keyring.clone()), Arc::new(Rules), clock.clone())
+            .await
+            .map_err(|error| explain(error.into()))?;
         mark::leave(config, cluster.identity());
         let limits = Limits {
             per_account: config.max_in_flight_per_account,
@@ -159,7 +166,7 @@ impl Node {
             .map_err(|error| NodeError::Actors(error.to_string()))?;
         let leader = Leader::new(cluster.clone(), tenants.clone());
         let forwards = leader.clone();
-        let settings = app_settings(config, &cluster, breached.map(Arc::new));
+        let settings = app_settings(config, &cluster, breached.map(Arc::new), volatile_paths);
         let app = Arc::new(App::new(cluster.clone(), leader, hasher, keyring, settings, clock)?);
         app.isolate_traces();
         app.format_webhooks_with(crate::api::event_format::write_webhook_body);
@@ -379,6 +386,7 @@ fn app_settings(
     config: &Config,
     cluster: &Cluster,
     breached_passwords: Option<Arc<BreachedPasswords>>,
+    volatile_paths: Vec<VolatilePath>,
 ) -> app::Settings {
     app::Settings {
         issuer: format!("urn:conclave:{}", cluster.identity().cluster),
@@ -403,6 +411,8 @@ fn app_settings(
         max_outbound_bytes: config.max_outbound_bytes,
         max_read_bytes: config.max_read_bytes,
         ldap: config.ldap,
+        volatile_paths,
+        is_dev: config.is_dev,
     }
 }
 

@@ -10,9 +10,10 @@ use tokio::time::sleep;
 use zeroize::Zeroizing;
 
 use super::{Failure, Stop, members, operator, say};
-use crate::app::nodes::{Ticket, enrol};
+use crate::app::nodes::{NotEnrolled, Ticket, enrol};
 use crate::auth::join_token::{BadJoinToken, JOIN_TOKEN_PREFIX, JoinToken};
 use crate::auth::key_file::KeySource;
+use crate::config::access::{Need, explain, find_obstacle};
 use crate::config::{Config, text};
 
 /// The environment variable for the token, so that it need not be on the command line.
@@ -68,10 +69,17 @@ pub(super) async fn enrol_here(config: &Config, token: &JoinToken, stop: &mut St
     }
     // Only the owner may read the data, as on the first node.
     let created = DirBuilder::new().recursive(true).mode(0o700).create(&config.data_dir);
-    created.map_err(|error| format!("{} cannot be created: {error}", config.data_dir.display()))?;
+    created
+        .map_err(|error| explain(&config.data_dir, Need::Directory, error))
+        .map_err(|error| format!("{} cannot be created: {error}", config.data_dir.display()))?;
+    let explained = |error: NotEnrolled| match find_obstacle(&config.data_dir, Need::Directory) {
+        Some(obstacle) => Failure::from(format!("{error}: {obstacle}")),
+        None => error.into(),
+    };
+
     let keys = KeySource::of(config);
     let own = tokio::select! {
-        own = enrol(&config.data_dir, &keys, Ticket::Token(token), &SystemClock, JOIN_TIMEOUT) => own?,
+        own = enrol(&config.data_dir, &keys, Ticket::Token(token), &SystemClock, JOIN_TIMEOUT) => own.map_err(explained)?,
         () = stop.asked() => return Err("stopped before this machine had joined the cluster".into()),
     };
     say(&format!(

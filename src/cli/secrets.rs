@@ -11,11 +11,13 @@ use zeroize::Zeroizing;
 
 use super::{Failure, say};
 use crate::auth::kek::Kek;
+use crate::config::access::{Need, explain};
 use crate::config::text;
 
 /// Creates the missing files; existing ones stay.
 pub(super) fn make(folder: &Path) -> Result<(), Failure> {
-    fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    let unwritable = |error| explain(folder, Need::Directory, error);
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(folder).map_err(unwritable)?;
     let (authority, keys) = (folder.join("authority.pem"), folder.join("conclave.kek"));
     if authority.try_exists().map_err(|error| format!("{}: {error}", authority.display()))? {
         // Check the file here, so that its errors do not appear on three nodes instead.
@@ -26,7 +28,12 @@ pub(super) fn make(folder: &Path) -> Result<(), Failure> {
     } else {
         let made = Authority::create(SystemClock.now())?;
         let text = Zeroizing::new(format!("{}{}", made.certificate_pem(), *made.key_pem()));
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&authority)?;
+        let mut file = OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(&authority)
+            .map_err(unwritable)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
         say(&format!("{} was created, for the new cluster {}", authority.display(), made.cluster()));

@@ -28,6 +28,7 @@ use crate::app::openid::assurance::Assurance;
 use crate::app::read_budget::BudgetClass;
 use crate::app::sign_up::Exposure;
 use crate::app::{Failure, Request};
+use crate::config::VolatilePath;
 use crate::domain::authority::permission;
 use crate::domain::operator::{self, Rights};
 use crate::domain::{AccountId, Label, Rejection};
@@ -180,6 +181,18 @@ pub(super) fn exposure(page: &Page<'_>, section: Section) -> Result<Option<Strin
                 )?
                 .is_some()));
     Ok(if warns { Exposure::describe(&page.app.exposures(page.view)?) } else { None })
+}
+
+/// What this node would lose with its container, if the page warns of that: only operators see paths.
+pub(super) fn volatile_paths(page: &Page<'_>, section: Section) -> Result<Vec<VolatilePath>, Problem> {
+    let paths = &page.app.settings().volatile_paths;
+    if paths.is_empty() || !matches!(section, Section::Cluster | Section::Overview) {
+        return Ok(Vec::new());
+    }
+
+    let rights =
+        operator::rights_in(page.view, page.account, &page.caller.principal(), page.caller.session())?;
+    Ok(if rights.is_some() { paths.clone() } else { Vec::new() })
 }
 
 /// For operators, the title and text of a warning if the cluster is degraded. It polls the nodes, so only the overview uses it.

@@ -16,6 +16,7 @@ use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
 use crate::api::ui::notice::{NOTICE, set_notice_cookie};
 use crate::api::{Answer, reply};
 use crate::app::openid::IssuerUrls;
+use crate::config::VolatilePath;
 use crate::domain::AccountId;
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
 use crate::http::query::all_pairs;
@@ -31,6 +32,8 @@ pub(super) struct Frame {
     pub(super) is_test_copy: bool,
     /// What anybody can do, for `sign_up_warning.html`.
     pub(super) exposure: Option<String>,
+    /// What this node would lose with its container, for `storage_warning.html`.
+    pub(super) volatile_paths: Vec<VolatilePath>,
     /// The configuration that has applied the object of this page.
     pub(super) configuration: Option<String>,
     /// The idempotency key, a hidden field: a form that is sent twice acts only once. All forms of a page may share it, because
@@ -94,6 +97,7 @@ impl Frame {
             notice: notice(page),
             is_test_copy: page.app.is_test_copy(),
             exposure: super::cluster::exposure(page, section)?,
+            volatile_paths: super::cluster::volatile_paths(page, section)?,
             configuration: super::configurations::owner(page)?,
             once: page.app.draw_id(&page.call.request_once())?.to_string(),
             api: format!("{base}/v1/accounts/{account}"),

@@ -21,6 +21,7 @@ use crate::app::passwords::WantedPassword;
 use crate::app::setup::NewOrganization;
 use crate::app::sign_in_link::SignInLink;
 use crate::app::{Failure, Request};
+use crate::config::VolatilePath;
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::slug::Slug;
 use crate::domain::{AccountId, Email, Rejection, UserName};
@@ -45,6 +46,8 @@ struct SetupForm {
     errors: Errors,
     /// The cluster has a URL, which the setup does not change.
     has_url: bool,
+    /// What this node would lose with its container. Anybody can open the page, so it shows no paths.
+    storage_warnings: Vec<String>,
 }
 
 /// The page after the setup.
@@ -88,7 +91,9 @@ async fn show(api: &Api, call: &Call) -> Answer {
 /// Each form gets a new idempotency key, because a rejection is stored under the old one.
 fn render(api: &Api, request: &Request, status: StatusCode, input: Input, errors: Errors) -> Answer {
     let input = Input { once: api.app.draw_id(request)?.to_string(), ..input };
-    html(status, &SetupForm { style: STYLE, input, errors, has_url: api.app.openid_address().is_some() })
+    let has_url = api.app.openid_address().is_some();
+    let storage_warnings = api.app.settings().volatile_paths.iter().map(VolatilePath::summary).collect();
+    html(status, &SetupForm { style: STYLE, input, errors, has_url, storage_warnings })
 }
 
 async fn submit(api: &Api, call: &Call) -> Answer {

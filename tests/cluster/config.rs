@@ -49,6 +49,25 @@ fn flag_beats_environment_beats_file_beats_default() {
 }
 
 #[test]
+fn overridden_values_of_the_file_are_named_but_not_quoted() {
+    let file = "data = 'hunter2'\nhttp_listen = '127.0.0.1:1'\nhash_queue = 7\nkey_file = '/etc/kek'";
+    let environment = [
+        ("CONCLAVE_DATA_DIR", "/var/lib/conclave/data"),
+        // Neither the same value nor the credential of the systemd unit overrides anything.
+        ("CONCLAVE_HASH_QUEUE", "7"),
+        ("CONCLAVE_KEY_FILE", "/run/credentials/conclave.service/conclave.kek"),
+    ];
+    let config = load(none().with("http_listen", Some("127.0.0.1:3")), file, &environment).unwrap();
+    assert_eq!(
+        config.overrides,
+        [
+            "data_dir in the configuration file is overridden by the value from the environment variable CONCLAVE_DATA_DIR",
+            "http_listen in the configuration file is overridden by the value on the command line",
+        ]
+    );
+}
+
+#[test]
 fn every_setting_has_a_variable_and_a_default_that_is_accepted() {
     for setting in SETTINGS {
         let variable = setting.variable();

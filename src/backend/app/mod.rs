@@ -46,6 +46,7 @@ pub mod idempotency;
 pub mod imports;
 pub mod indexes;
 pub mod jobs;
+mod key_copy;
 pub mod keyring;
 pub mod keys;
 pub mod ldap;
@@ -173,6 +174,10 @@ pub struct Settings {
     pub max_read_bytes: usize,
     /// Where this node serves LDAP, for the console.
     pub ldap: LdapPorts,
+    /// What this node would lose with its container, as of its start.
+    pub volatile_paths: Vec<crate::config::VolatilePath>,
+    /// Whether this is a node of `conclave dev`.
+    pub is_dev: bool,
 }
 
 /// Everything that a use case needs. The node creates it once, and all requests share it.

@@ -20,6 +20,7 @@ use arc_swap::ArcSwap;
 use aws_lc_rs::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY, SHA256, digest};
 
 use super::password::Password;
+use crate::config::access::{Need, explain};
 
 /// The file of breached passwords that a node uses.
 #[derive(Debug)]
@@ -101,7 +102,10 @@ impl BreachedPasswords {
 
 impl Index {
     fn open(path: &Path) -> Result<Self, UnusableFile> {
-        Self::read(path).map_err(|problem| UnusableFile { path: path.to_owned(), problem })
+        Self::read(path).map_err(|error| UnusableFile {
+            path: path.to_owned(),
+            problem: explain(path, Need::ReadFile, error),
+        })
     }
 
     fn read(path: &Path) -> io::Result<Self> {

@@ -11,6 +11,7 @@ use zeroize::Zeroizing;
 
 use super::kek::Kek;
 use super::seal::Sealer;
+use crate::config::access::{Need, advise_on_mode, explain};
 use crate::config::{Config, text};
 use crate::secret::Secret;
 
@@ -49,7 +50,7 @@ impl KeySource {
             Self::Setting(_) => Ok(None),
             Self::File(path) => match path.try_exists() {
                 Ok(exists) => Ok((!exists).then_some(path)),
-                Err(source) => Err(KekError::Io { path: path.clone(), source }),
+                Err(source) => Err(failed(path, Need::ReadFile)(source)),
             },
         }
     }
@@ -78,12 +79,14 @@ pub enum KekError {
     #[error("encryption_key: expected 1 to {max} comma-separated keys, each 32 bytes in base64", max = Kek::MAX_KEYS)]
     Setting,
     /// Other users than the owner have permissions on the file.
-    #[error("key file {path} has mode {mode:03o}: other users can access it; run `chmod 600 {path}`")]
+    #[error("key file {path} has mode {mode:03o}: other users can access it; {remedy}")]
     Exposed {
         /// The file.
         path: PathBuf,
         /// Its permission bits.
         mode: u32,
+        /// What closes the file to others, but not to this process.
+        remedy: String,
     },
     /// The file does not contain keys.
     #[error("key file {path}, line {line}: expected 32 bytes in base64 (44 characters)")]
@@ -101,6 +104,11 @@ pub enum KekError {
         /// The number of keys in the file.
         count: usize,
     },
+}
+
+/// Converts the error of an access to a key file, and explains it.
+fn failed(path: &Path, need: Need) -> impl Fn(io::Error) -> KekError + Copy {
+    move |error| KekError::Io { path: path.to_owned(), source: explain(path, need, error) }
 }
 
 /// A step of a key rotation.
@@ -131,17 +139,26 @@ impl Kek {
     /// # Errors
     /// When the file does not exist, or other users than its owner have permissions on it.
     pub fn read_file_text(path: &Path) -> Result<Zeroizing<String>, KekError> {
-        let failed = |source| KekError::Io { path: path.to_owned(), source };
+        let failed = failed(path, Need::ReadFile);
         let file = File::open(path).map_err(failed)?;
-        // Check the open file, so that the checked file is the one that is read.
+
+        // Check the open file, so that the checked file is the one that is read. A directory fails when it is read.
         let metadata = file.metadata().map_err(failed)?;
-        if is_exposed(metadata.mode(), metadata.uid(), own_user()) {
-            return Err(KekError::Exposed { path: path.to_owned(), mode: metadata.mode() & 0o777 });
+        if !metadata.is_dir() && is_exposed(metadata.mode(), metadata.uid(), own_user()) {
+            let remedy = advise_on_mode(path, &metadata);
+            return Err(KekError::Exposed { path: path.to_owned(), mode: metadata.mode() & 0o777, remedy });
         }
-        let mut bytes =
-            Zeroizing::new(Vec::with_capacity(usize::try_from(MAX_FILE_BYTES).unwrap_or_default()));
-        file.take(MAX_FILE_BYTES).read_to_end(&mut bytes).map_err(failed)?;
-        text::decode(&bytes).map_err(|error| failed(io::Error::new(io::ErrorKind::InvalidData, error)))
+        read_text(file).map_err(failed)
+    }
+
+    /// Reads a copy of a key file, or of the setting `encryption_key`. Its mode does not matter: it may be a pipe, or on
+    /// a file system without modes. `name` is for errors.
+    ///
+    /// # Errors
+    /// When the copy cannot be read, or contains anything but keys.
+    pub fn read_copy(name: &Path, copy: impl Read) -> Result<Sealer, KekError> {
+        let text = read_text(copy).map_err(failed(name, Need::ReadFile))?;
+        parse_setting(&Secret::new(text.to_string())).or_else(|_| parse(name, &text))
     }
 
     /// Writes the key file that a cluster gave to a node without one. Does not change an existing file.
@@ -150,7 +167,7 @@ impl Kek {
     /// When the text is not a key file, the file exists already, or it cannot be written.
     pub fn write_new_file(path: &Path, text: &str) -> Result<(), KekError> {
         parse(path, text)?;
-        link_beside(path, text, true).map_err(|source| KekError::Io { path: path.to_owned(), source })
+        link_beside(path, text, true).map_err(failed(path, Need::WriteFile))
     }
 
     /// Reads a key file, and creates one with a new key if there is none. Only for the first start of a cluster: a node
@@ -159,8 +176,8 @@ impl Kek {
     /// # Errors
     /// As [`Kek::read_file`], or when the file cannot be created.
     pub fn read_or_create_file(path: &Path) -> Result<Sealer, KekError> {
-        if !path.try_exists().map_err(|source| KekError::Io { path: path.to_owned(), source })? {
-            create(path).map_err(|source| KekError::Io { path: path.to_owned(), source })?;
+        if !path.try_exists().map_err(failed(path, Need::ReadFile))? {
+            create(path).map_err(failed(path, Need::WriteFile))?;
         }
         Self::read_file(path)
     }
@@ -193,7 +210,7 @@ impl Kek {
         write_beside(path, &text)
             .and_then(|beside| fs::rename(beside, path))
             .and_then(|()| sync_folder_of(path))
-            .map_err(|source| KekError::Io { path: path.to_owned(), source })?;
+            .map_err(failed(path, Need::WriteFile))?;
         Self::read_file(path)
     }
 }
@@ -217,6 +234,12 @@ pub fn check_directory_of(path: &Path) -> io::Result<()> {
 
 /// Longer than any valid key file.
 const MAX_FILE_BYTES: u64 = 4096;
+
+fn read_text(file: impl Read) -> io::Result<Zeroizing<String>> {
+    let mut bytes = Zeroizing::new(Vec::with_capacity(usize::try_from(MAX_FILE_BYTES).unwrap_or_default()));
+    file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
+    text::decode(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+}
 
 pub(crate) fn parse(path: &Path, text: &str) -> Result<Sealer, KekError> {
     let mut keys = Vec::new();
@@ -394,6 +417,14 @@ mod tests {
         }
         fs::set_permissions(&path, fs::Permissions::from_mode(0o400)).unwrap();
         assert!(Kek::read_file(&path).is_ok());
+    }
+
+    #[test]
+    fn a_directory_in_place_of_the_file_is_named() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o755)).unwrap();
+        let error = Kek::read_file(folder.path()).unwrap_err().to_string();
+        assert!(error.contains("is a directory, not a file") && !error.contains("chmod"), "{error}");
     }
 
     #[test]

@@ -12,17 +12,20 @@
 //!   ignored silently.
 //! - Secrets have no flag: every user of a machine can see command lines.
 
+pub mod access;
 mod address;
 mod backup_target;
 mod listed_host;
 mod log_level;
 mod memory;
+mod mounts;
 mod network;
 mod older;
 mod outbound_proxy;
 mod read;
 mod read_lease;
 mod sources;
+mod storage;
 mod table;
 pub mod text;
 
@@ -47,7 +50,8 @@ pub use network::Destination;
 pub use older::unused_variables;
 pub use outbound_proxy::OutboundProxy;
 pub use read_lease::ReadLease;
-pub use sources::{Flags, file_of_environment};
+pub use sources::{DEV_HEADER, Flags, file_of_environment};
+pub use storage::VolatilePath;
 pub use table::{SETTINGS, Setting, variables};
 
 /// The settings of a node, checked.
@@ -92,8 +96,10 @@ pub struct Config {
     pub test_copy_allow: Vec<ListedHost>,
     /// The certificate of the HTTP port; without one, the port serves plain HTTP.
     pub tls: Option<TlsFiles>,
-    /// The file of the key-encryption key, never inside the data folder.
+    /// The file of the key-encryption key. It is inside the data folder only if that is a container's only volume.
     pub key_file: PathBuf,
+    /// Where a later start looks if the default key file is gone.
+    pub fallback_key_file: Option<PathBuf>,
     /// Key-encryption keys instead of those in the file: base64 of 32 bytes each, separated by commas.
     pub encryption_key: Option<Secret<String>>,
     /// The secret of HS256 tokens, at least 32 bytes.
@@ -171,6 +177,10 @@ pub struct Config {
     /// Notices for the operator about settings and variables that do not work as expected; one sentence each, without
     /// secrets.
     pub notices: Vec<String>,
+    /// One sentence for each value of the file that a variable or a flag overrides.
+    pub overrides: Vec<String>,
+    /// Whether `conclave dev` has written the file. The data of such a node need not last.
+    pub is_dev: bool,
 }
 
 /// How nodes that share an authority find each other.
@@ -328,10 +338,11 @@ impl Config {
         let environment: Vec<_> = environment.into_iter().collect();
         let aws = AwsVariables::select(&environment);
 
-        let (values, notices) = sources::gather(flags, file, environment)?;
+        let sources::Gathered { values, notices, overrides, is_dev } =
+            sources::gather(flags, file, environment)?;
         let is_own = values.get("data_dir").is_none_or(|(_, origin)| matches!(origin, Origin::File(_)));
         let settings_file = file.filter(|_| is_own).map(std::path::Path::to_owned);
-        Ok(Self { settings_file, ..read::config(values, notices, aws)? })
+        Ok(Self { settings_file, overrides, is_dev, ..read::config(values, notices, aws)? })
     }
 
     /// Reads only the text of a file, for fuzzing.

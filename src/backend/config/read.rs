@@ -16,9 +16,11 @@ use zeroize::Zeroizing;
 use super::address::{advertised, allowed_host, base_url, listening, localhost_for, origin, peer};
 use super::backup_target::{AwsVariables, BackupSettings, parse_endpoint, parse_region};
 use super::memory::{MIN_OUTBOUND_BYTES, default_outbound_bytes, default_read_bytes};
+use super::mounts::Mounts;
 use super::older::truth;
 use super::outbound_proxy::{parse_credentials, parse_url};
 use super::sources::{RawValue, Values};
+use super::storage::{DefaultKeyFile, default_key_file};
 use super::table::SETTINGS;
 use super::text;
 use super::{
@@ -40,6 +42,7 @@ pub(super) fn config(values: Values, notices: Vec<String>, aws: AwsVariables) ->
     let http_tls = tls(&mut read, ["tls_certificate", "tls_key"])?;
     let ldap_tls = tls(&mut read, ["ldap_tls_certificate", "ldap_tls_key"])?;
     let backup_settings = backup_settings(&mut read, aws)?;
+    let (key_file, fallback_key_file) = key_file(&mut read, &data_dir, encryption_key.is_some())?;
     let config = Config {
         http_listen: read.required("http_listen", listening)?,
         peer_listen,
@@ -58,7 +61,8 @@ pub(super) fn config(values: Values, notices: Vec<String>, aws: AwsVariables) ->
         outbound_proxy: outbound_proxy(&mut read)?,
         tls: http_tls,
         ldap_tls,
-        key_file: key_file(&mut read, &data_dir, encryption_key.is_some())?,
+        key_file,
+        fallback_key_file,
         encryption_key,
         jwt_secret: read.secret("jwt_secret", jwt_secret)?,
         untrimmed_jwt_secret,
@@ -110,6 +114,8 @@ pub(super) fn config(values: Values, notices: Vec<String>, aws: AwsVariables) ->
         request_timeout: read.required("request_timeout", duration(ms(100)..=MINUTE))?,
         data_dir,
         settings_file: None,
+        overrides: Vec::new(),
+        is_dev: false,
         notices: std::mem::take(&mut read.notices),
     };
     check_election(&read, &config)?;
@@ -542,9 +548,13 @@ fn nodes(read: &mut Reader) -> Result<Nodes, ConfigError> {
     })
 }
 
-/// The path of the key file: the setting, or the data folder's name with `.kek`. A copy or backup of the data folder
-/// must not contain the key.
-fn key_file(read: &mut Reader, data_dir: &Path, has_key: bool) -> Result<PathBuf, ConfigError> {
+/// The path of the key file, and the fallback of a default one. No setting may put the key into the data folder, whose
+/// copies must not contain it.
+fn key_file(
+    read: &mut Reader,
+    data_dir: &Path,
+    has_key: bool,
+) -> Result<(PathBuf, Option<PathBuf>), ConfigError> {
     let given = read.path("key_file")?;
     if given.is_some() && has_key {
         return Err(
@@ -552,16 +562,12 @@ fn key_file(read: &mut Reader, data_dir: &Path, has_key: bool) -> Result<PathBuf
         );
     }
     let real_data = real(data_dir).map_err(|error| read.bad("data_dir", error.to_string()))?;
-    let path = if let Some(path) = given {
-        path
-    } else {
-        let Some(name) = real_data.file_name() else {
-            return Err(read.bad("data_dir", "cannot be the root directory".to_owned()));
-        };
-        let mut name = name.to_owned();
-        name.push(".kek");
-        real_data.with_file_name(name)
+    let Some(path) = given else {
+        let DefaultKeyFile { path, fallback } = default_key_file(&real_data, Mounts::read)
+            .ok_or_else(|| read.bad("data_dir", "cannot be the root directory".to_owned()))?;
+        return Ok((path, fallback));
     };
+
     let real_path = real(&path).map_err(|error| read.bad("key_file", error.to_string()))?;
     if real_path.starts_with(&real_data) {
         let problem = format!(
@@ -570,11 +576,11 @@ fn key_file(read: &mut Reader, data_dir: &Path, has_key: bool) -> Result<PathBuf
         );
         return Err(read.bad("key_file", problem));
     }
-    Ok(path)
+    Ok((path, None))
 }
 
 /// Resolves links and dots in the path. Its last parts need not exist yet.
-fn real(path: &Path) -> std::io::Result<PathBuf> {
+pub(super) fn real(path: &Path) -> std::io::Result<PathBuf> {
     let absolute = std::path::absolute(path)?;
     let mut real = PathBuf::new();
     for part in absolute.components() {

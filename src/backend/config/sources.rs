@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use zeroize::Zeroizing;
+
 use super::older::Older;
 use super::table::{PREFIX, RENAMED, SETTINGS, variable_of};
 use super::{ConfigError, Origin, text};
@@ -11,6 +13,9 @@ use crate::secret::Secret;
 
 /// Names the settings file, so it is not a setting itself.
 const CONFIG_VARIABLE: &str = "CONCLAVE_CONFIG";
+
+/// The first line of the configuration files of `conclave dev`.
+pub const DEV_HEADER: &str = "# Written by `conclave dev` at each start.";
 
 /// The settings file that the environment names, if any. Its value is read like those of settings.
 ///
@@ -71,16 +76,31 @@ impl RawValue {
 
 pub(super) type Values = BTreeMap<&'static str, (RawValue, Origin)>;
 
-/// Returns the value with the highest precedence for each setting, and notices for the operator.
+/// What all sources say together.
+pub(super) struct Gathered {
+    /// The value with the highest precedence for each setting.
+    pub(super) values: Values,
+    pub(super) notices: Vec<String>,
+    pub(super) overrides: Vec<String>,
+    pub(super) is_dev: bool,
+}
+
 pub(super) fn gather(
     flags: Flags,
     file: Option<&Path>,
     environment: impl IntoIterator<Item = (OsString, OsString)>,
-) -> Result<(Values, Vec<String>), ConfigError> {
+) -> Result<Gathered, ConfigError> {
     let mut values = Values::new();
+    let mut is_dev = false;
     if let Some(path) = file {
-        from_file(path, &mut values)?;
+        let text =
+            text::read(path).map_err(|source| ConfigError::Unreadable { path: path.to_owned(), source })?;
+        from_text(path, &text, &mut values)?;
+        is_dev = text.starts_with(DEV_HEADER);
     }
+    let in_file: Vec<_> =
+        values.iter().map(|(name, (value, _))| (*name, Zeroizing::new(value.compared()))).collect();
+
     let (mut stronger, older, mut notices) = from_environment(environment)?;
     let flags = flags.0.into_iter().map(|(name, given)| (name, (RawValue::Many(given), Origin::Flag)));
     let mut flags: Values = flags.collect();
@@ -89,13 +109,21 @@ pub(super) fn gather(
     // Our own name has a higher precedence than that of another system.
     notices.extend(older.settle(&mut values, &stronger)?);
     values.extend(stronger);
-    Ok((values, notices))
+
+    let overrides =
+        in_file.iter().filter_map(|(name, value)| describe_override(name, value, &values)).collect();
+    Ok(Gathered { values, notices, overrides, is_dev })
 }
 
-fn from_file(path: &Path, values: &mut Values) -> Result<(), ConfigError> {
-    let text =
-        text::read(path).map_err(|source| ConfigError::Unreadable { path: path.to_owned(), source })?;
-    from_text(path, &text, values)
+/// Names a value of the file that is not in effect. Quotes neither value: one that is never parsed may hold a secret.
+fn describe_override(name: &str, in_file: &str, values: &Values) -> Option<String> {
+    let (value, origin) = values.get(name)?;
+    let value = Zeroizing::new(value.compared());
+    // The systemd unit passes a copy of the file's key file in this way.
+    let is_credential = name == "key_file" && value.starts_with("/run/credentials/");
+
+    let is_overridden = !in_file.is_empty() && in_file != value.as_str() && !is_credential;
+    is_overridden.then(|| format!("{name} in the configuration file is overridden by the value {origin}"))
 }
 
 /// Reads the text of a configuration file; `path` is for error messages.

@@ -8,6 +8,8 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
+use super::access::{Need, explain};
+
 /// Why bytes are not valid text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BadText {
@@ -31,8 +33,7 @@ const MARK: char = '\u{feff}';
 /// # Errors
 /// When the file cannot be read, or is not valid text.
 pub fn read(path: &Path) -> io::Result<Zeroizing<String>> {
-    decode(&Zeroizing::new(std::fs::read(path)?))
-        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+    decode(&read_bytes(path)?).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
 /// Decodes UTF-8 or UTF-16, removes the byte-order mark, and ends each line with a line feed.
@@ -60,8 +61,11 @@ pub fn decode(bytes: &[u8]) -> Result<Zeroizing<String>, BadText> {
 /// # Errors
 /// When the file cannot be read.
 pub fn read_pem(path: &Path) -> io::Result<Zeroizing<String>> {
-    let bytes = Zeroizing::new(std::fs::read(path)?);
-    Ok(decode_pem(&bytes))
+    Ok(decode_pem(&read_bytes(path)?))
+}
+
+fn read_bytes(path: &Path) -> io::Result<Zeroizing<Vec<u8>>> {
+    std::fs::read(path).map(Zeroizing::new).map_err(|error| explain(path, Need::ReadFile, error))
 }
 
 fn decode_pem(bytes: &[u8]) -> Zeroizing<String> {

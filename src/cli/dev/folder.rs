@@ -15,6 +15,7 @@ use toml::{Table, Value};
 use super::{DevError, Ports, loopback};
 use crate::auth::kek::Kek;
 use crate::auth::key_file::KekError;
+use crate::config::DEV_HEADER;
 
 /// The folder of a development cluster, locked against other `conclave dev` processes.
 #[derive(Debug)]
@@ -175,7 +176,7 @@ impl Folder {
                 free_ldap_port(own.http).map(|ldap| ("ldap_listen".to_owned(), ldap.to_string().into())),
             );
             let path = self.settings(node);
-            let text = format!("# Written by `conclave dev` at each start.\n{table}");
+            let text = format!("{DEV_HEADER}\n{table}");
             fs::write(&path, text).map_err(at(&path))?;
         }
         Ok(())

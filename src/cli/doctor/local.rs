@@ -1,7 +1,7 @@
 //! Checks this machine: files, the disk, limits, dates. Changes nothing, except for a temporary file that it removes.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{ErrorKind, Write as _};
+use std::io::Write as _;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use conclave_cluster::pki::CertificateFacts;
 use conclave_cluster::seal::{DataKeyError, Vault};
 use conclave_cluster::{Clock, DataFolder, FolderError, LogTime, SystemClock};
+use rustix::process::{getegid, geteuid};
 
 use super::{Check, Health};
 use crate::app::KeyRing;
@@ -18,6 +19,7 @@ use crate::auth::breached::BreachedPasswords;
 use crate::auth::key_file::{KeySource, check_directory_of};
 use crate::clock::rfc3339;
 use crate::config::Config;
+use crate::config::access::{self, Need};
 use crate::http::OWN_FILES;
 use crate::http::tls::Tls;
 
@@ -27,10 +29,16 @@ const HUNG: Duration = Duration::from_secs(15);
 pub(super) async fn look(config: &Config) -> Vec<Check> {
     let config = config.clone();
     let looking = tokio::task::spawn_blocking(move || {
-        let mut checks = vec![settings(&config), folder(&config.data_dir)];
+        let mut checks = vec![settings(&config)];
+        checks.extend(config.overrides.iter().map(|overridden| overrides(overridden)));
+        checks.push(folder(&config.data_dir));
         if config.data_dir.is_dir() {
             checks.extend([rights(&config.data_dir), room(&config.data_dir), sync(&config.data_dir)]);
+        } else if let Some(obstacle) = access::find_obstacle(&config.data_dir, Need::Directory) {
+            // Only a warning, because systemd creates its state directory at the start.
+            checks.push(Check::is(RIGHTS, Health::Warn, "the data directory cannot be created", obstacle));
         }
+        checks.extend(storage(&config));
         checks.push(keys(&config));
         checks.extend(certificates(&config));
         checks.extend(config.breached_passwords.as_deref().map(breached_passwords));
@@ -57,6 +65,25 @@ fn settings(config: &Config) -> Check {
     }
 }
 
+fn overrides(overridden: &str) -> Check {
+    let remedy =
+        "remove it from the file, or change what overrides it. The container image sets variables too";
+    Check::is("overrides", Health::Warn, overridden, remedy)
+}
+
+/// Checks that what must last outlives the container, and that backups can be written.
+fn storage(config: &Config) -> Vec<Check> {
+    const NAME: &str = "storage";
+    let volatile = config.find_volatile_paths().into_iter();
+    let volatile = volatile.map(|path| Check::is(NAME, Health::Warn, path.to_string(), path.remedy));
+
+    let unwritable = config.backup_directories().into_iter().filter_map(|(setting, path)| {
+        let obstacle = access::find_obstacle(path, Need::Directory)?;
+        Some(Check::is(NAME, Health::Warn, format!("{setting} cannot be written"), obstacle))
+    });
+    volatile.chain(unwritable).collect()
+}
+
 /// Checks which node the folder belongs to, and whether this program can use it.
 fn folder(data: &Path) -> Check {
     const NAME: &str = "data folder";
@@ -71,12 +98,9 @@ fn folder(data: &Path) -> Check {
                 "initialize it with `conclave start` or `conclave join TOKEN`",
             )
         }
-        Err(error @ FolderError::File(_)) => Check::is(
-            NAME,
-            Health::Fail,
-            error.to_string(),
-            "run this command as the user that the node runs as",
-        ),
+        Err(error @ FolderError::File(_)) => {
+            Check::is(NAME, Health::Fail, error.to_string(), advise_on_access(data))
+        }
         Err(error) => {
             let remedy = "start the release that wrote it, or specify another directory with --data-dir";
             Check::is(NAME, Health::Fail, error.to_string(), remedy)
@@ -86,62 +110,46 @@ fn folder(data: &Path) -> Check {
 
 const RIGHTS: &str = "rights on it";
 
-const CHOWN: &str =
-    "run this as the node's user; if you did, give that user the data directory with `chown -R`";
-
-/// What a node reads in its data directory. Other entries, such as `lost+found`, may belong to anybody.
-const OWN_ENTRIES: [&str; 11] = [
-    "lock",
-    "node.key",
-    "node.dek",
-    "node.pem",
-    "ca.key",
-    "ca.pem",
-    "log.dek",
-    "log",
-    "state",
-    "history.dek",
-    "history",
-];
-
-/// Names the first entry that cannot be read, down to `depth` levels: deeper ones can be very many.
-fn find_unreadable(path: &Path, depth: usize) -> Option<String> {
-    let opened = if depth > 0 && path.is_dir() {
-        fs::read_dir(path)
-            .map(|entries| entries.flatten().find_map(|entry| find_unreadable(&entry.path(), depth - 1)))
-    } else {
-        File::open(path).map(|_| None)
-    };
-    opened.unwrap_or_else(|error| {
-        (error.kind() != ErrorKind::NotFound).then(|| format!("{}: {error}", path.display()))
-    })
+/// The remedy after a failed access to the data directory.
+fn advise_on_access(data: &Path) -> String {
+    let otherwise = "run this as the node's user; if you did, check the kernel log for disk errors";
+    access::find_obstacle_in_data(data).unwrap_or_else(|| otherwise.to_owned())
 }
 
 fn rights(data: &Path) -> Check {
-    if let Some(figure) = OWN_ENTRIES.iter().find_map(|name| find_unreadable(&data.join(name), 2)) {
-        return Check::is(RIGHTS, Health::Fail, figure, CHOWN);
+    if let Some((entry, error)) = access::find_unreadable_entry(data) {
+        return Check::is(
+            RIGHTS,
+            Health::Fail,
+            format!("{}: {error}", entry.display()),
+            advise_on_access(data),
+        );
     }
 
     match fs::metadata(data) {
         Ok(found) => {
-            judge_rights(data, (found.uid(), found.mode() & 0o777), rustix::process::geteuid().as_raw())
+            let own = (geteuid().as_raw(), getegid().as_raw());
+            let remedy = access::advise_on_mode(data, &found);
+            judge_rights((found.uid(), found.gid(), found.mode() & 0o777), own, &remedy)
         }
-        Err(error) => Check::is(RIGHTS, Health::Fail, error.to_string(), "run this as the node's user"),
+        Err(error) => Check::is(RIGHTS, Health::Fail, error.to_string(), advise_on_access(data)),
     }
 }
 
-fn judge_rights(data: &Path, (owner, mode): (u32, u32), own: u32) -> Check {
+fn judge_rights((owner, group, mode): (u32, u32, u32), (own, own_group): (u32, u32), remedy: &str) -> Check {
     let figure = format!("user {owner}, mode {mode:03o}");
-    let path = data.display();
+    // The image opens its directory to the group of root, in which OpenShift runs arbitrary users.
+    let is_of_image = (group, mode) == (0, 0o770);
     // Under the systemd unit, only root can reach the directory from outside the service.
-    if owner != own && own != 0 {
+    let is_right_user = own == owner || own == 0 || (is_of_image && own_group == 0);
+    if !is_right_user {
         let remedy = format!("run this as user {owner}, as the node does; this is user {own}");
         return Check::is(RIGHTS, Health::Warn, figure, remedy);
     }
 
     let of_others = mode & 0o077;
-    let health = if of_others == 0 { Health::Ok } else { Health::Warn };
-    Check::is(RIGHTS, health, figure, format!("chmod 700 {path}: no other user needs access"))
+    let health = if of_others == 0 || is_of_image { Health::Ok } else { Health::Warn };
+    Check::is(RIGHTS, health, figure, format!("{remedy}: no other user needs access"))
 }
 
 fn room(data: &Path) -> Check {
@@ -175,10 +183,7 @@ fn sync(data: &Path) -> Check {
             let at = |part: usize| times.get(times.len() * part / 100).copied().unwrap_or_default();
             judge_sync(NAME, at(50), times.last().copied().unwrap_or_default())
         }
-        Err(error) => {
-            let remedy = "run this as the node's user; a disk that cannot be written stops the node";
-            Check::is(NAME, Health::Fail, error.to_string(), remedy)
-        }
+        Err(error) => Check::is(NAME, Health::Fail, error.to_string(), advise_on_access(data)),
     }
 }
 
@@ -236,7 +241,7 @@ fn keys(config: &Config) -> Check {
     };
     let has_data = match Vault::holds_anything(&config.data_dir) {
         Ok(has_data) => has_data,
-        Err(error) => return fail(error.to_string(), CHOWN),
+        Err(error) => return fail(error.to_string(), &advise_on_access(&config.data_dir)),
     };
     if !has_data {
         return match source.missing() {
@@ -244,7 +249,10 @@ fn keys(config: &Config) -> Check {
                 let figure =
                     format!("{} does not exist, and nothing is encrypted with it yet", path.display());
                 match check_directory_of(path) {
-                    Ok(()) => Check::is(NAME, Health::Unknown, figure, "the first start creates it"),
+                    Ok(()) => match access::find_obstacle(path, Need::WriteFile) {
+                        Some(obstacle) => Check::is(NAME, Health::Warn, figure, obstacle),
+                        None => Check::is(NAME, Health::Unknown, figure, "the first start creates it"),
+                    },
                     // Only a warning, because systemd creates its state directory at the start.
                     Err(error) => Check::is(NAME, Health::Warn, figure, error.to_string()),
                 }
@@ -269,7 +277,7 @@ fn keys(config: &Config) -> Check {
     let vault = Vault::new(&config.data_dir, owner, Arc::new(ring));
     match vault.check().and_then(|()| vault.status()) {
         Ok(keys) => Check::ok(NAME, format!("{place} decrypts all {} data keys", keys.len())),
-        Err(error @ DataKeyError::Io { .. }) => fail(error.to_string(), CHOWN),
+        Err(error @ DataKeyError::Io { .. }) => fail(error.to_string(), &advise_on_access(&config.data_dir)),
         Err(error) => fail(error.to_string(), "restore the key file that the node was started with"),
     }
 }
@@ -362,7 +370,20 @@ mod tests {
             (0o700, 8, Health::Warn),
             (0o750, 0, Health::Warn),
         ] {
-            assert_eq!(judge_rights(Path::new("data"), (7, mode), own).health, health, "{mode:o} {own}");
+            assert_eq!(judge_rights((7, 7, mode), (own, own), "").health, health, "{mode:o} {own}");
+        }
+    }
+
+    #[test]
+    fn the_directory_of_the_image_is_open_to_the_group_of_root() {
+        for (directory, own, health) in [
+            ((7, 0, 0o770), (7, 7), Health::Ok),
+            ((7, 0, 0o770), (8, 0), Health::Ok),
+            ((7, 0, 0o770), (8, 8), Health::Warn),
+            ((7, 7, 0o770), (7, 7), Health::Warn),
+            ((7, 0, 0o775), (7, 7), Health::Warn),
+        ] {
+            assert_eq!(judge_rights(directory, own, "").health, health, "{directory:?} {own:?}");
         }
     }
 

@@ -85,6 +85,8 @@ impl System {
             max_outbound_bytes: config.max_outbound_bytes,
             max_read_bytes: config.max_read_bytes,
             ldap: config.ldap,
+            volatile_paths: Vec::new(),
+            is_dev: false,
         };
         let key = Secret::new("MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=".to_owned());
         Self(Arc::new(Inner {
