@@ -1,10 +1,12 @@
-# One static binary, its licenses and an empty directory for data. scripts/image.sh puts them beside this file and builds it;
+# One static binary, its licenses and empty directories for data. scripts/image.sh puts them beside this file and builds it;
 # nothing is pulled. To build everything inside Docker instead: Dockerfile.build, which ends in the same lines.
 FROM scratch
 COPY conclave /conclave
 COPY licenses /licenses
-COPY --chown=10001:10001 data /var/lib/conclave
-# The key file lies beside the data unless a setting says otherwise: both are in this one volume then.
+# /var/lib/conclave and its `data`. A named volume at either gets its owner and mode, with which group 0 may write: OpenShift
+# runs arbitrary users in that group. COPY keeps the modes only of what is inside its source.
+COPY --chown=10001:0 lib /var/lib
+# The key file is beside the data, or inside it if only that is a volume.
 ENV CONCLAVE_DATA_DIR=/var/lib/conclave/data \
     CONCLAVE_HTTP_LISTEN=0.0.0.0:8080 \
     CONCLAVE_PEER_LISTEN=0.0.0.0:9080

@@ -3,6 +3,7 @@
 #
 #   scripts/image.sh [NAME]     builds the image NAME [conclave], tagged with the version and `latest`
 #   scripts/image.sh binary     only the binary, target/release/conclave
+#   scripts/image.sh context DIR   with BIN, only the files that the Dockerfile copies
 #   BIN=FILE scripts/image.sh   puts a static binary that is there already into the image
 #   NOTICES=FILE                with BIN, the output of `scripts/supply.sh notices`: then only Docker is needed
 #
@@ -42,7 +43,23 @@ build_by_record() {
   install -D "target/$host/shipped/conclave" target/release/conclave
 }
 
+# write_context DIRECTORY
+write_context() {
+  mkdir -p "$1/lib/conclave/data" "$1/licenses"
+  cp "$BIN" "$1/conclave"
+  cp Dockerfile "$1"
+  cp LICENSE "$1/licenses"
+  if [ -n "${NOTICES:-}" ]; then cat "$NOTICES"; else scripts/supply.sh notices; fi > "$1/licenses/THIRD-PARTY-NOTICES"
+
+  # The image's user is not the owner, whatever the umask is here.
+  chmod -R a+rX "$1/conclave" "$1/licenses"
+  # Any user must be able to reach a volume at `data`.
+  chmod 775 "$1/lib/conclave"
+  chmod 770 "$1/lib/conclave/data"
+}
+
 case "${1:-}" in
+  context) write_context "${2:?name a directory}"; exit ;;
   binary) build_by_record; exit ;;
   # These two are for scripts/profile.sh: a binary that counts what it does, and where the record goes.
   counting) find_record; build -C "profile-generate=$PWD/target/profile"; install -D "target/$host/shipped/conclave" "$2"; exit ;;
@@ -64,13 +81,7 @@ fi
 version=$("$BIN" --version | awk '{ print $2 }')
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
-cp "$BIN" "$stage/conclave"
-cp Dockerfile "$stage"
-mkdir "$stage/data" "$stage/licenses"
-cp LICENSE "$stage/licenses"
-if [ -n "${NOTICES:-}" ]; then cat "$NOTICES"; else scripts/supply.sh notices; fi > "$stage/licenses/THIRD-PARTY-NOTICES"
-# The image's user is not the owner, whatever the umask is here.
-chmod -R a+rX "$stage/conclave" "$stage/licenses"
+write_context "$stage"
 labels=(--label "org.opencontainers.image.title=conclave" --label "org.opencontainers.image.version=$version"
         --label "org.opencontainers.image.licenses=MIT")
 if revision=$(git rev-parse HEAD 2> /dev/null); then labels+=(--label "org.opencontainers.image.revision=$revision"); fi

@@ -71,6 +71,18 @@ test_image() {
   docker restart "$container" > /dev/null
   until_ok 120 docker exec "$container" /conclave health || die "the node does not restart"
   has_data "http://127.0.0.1:$port"
+  test_volumes_of_image
+}
+
+# The suite `volumes` imitates how Docker fills a new volume. Here Docker does it, for an arbitrary user of group 0.
+test_volumes_of_image() {
+  local image path
+  image=$(load_image)
+  for path in /var/lib/conclave /var/lib/conclave/data; do
+    docker rm --force --volumes "$container" > /dev/null
+    container=$(docker run --detach --pull never --read-only --user 1000680000:0 -v "$path" "$image")
+    until_ok 120 docker exec "$container" /conclave health || die "the node does not start with a volume at $path"
+  done
 }
 
 unpack_tarball() { tar -xf "$packages"/conclave-*-linux-*.tar.gz --strip-components=1; }
