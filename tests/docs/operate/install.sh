@@ -10,6 +10,9 @@ URL=http://localhost:8080 ACCOUNT=default
 prepare() { start_smtp; }
 after 'conclave token create' eventually members_show '^3 voters, can lose 1'
 
+rewrite /media/safe/conclave.kek copy.kek
+before 'keys confirm' cp node-1.kek copy.kek
+
 after 'conclave setup' complete_setup maya
 
 strangers_are_rejected() {

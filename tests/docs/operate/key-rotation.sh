@@ -16,6 +16,8 @@ reload_everywhere() {
   for node in 1 2 3; do conclave keys reload --config "node-$node.toml"; done
 }
 after 'keys add' reload_everywhere
+rewrite /media/safe/conclave.kek copy.kek
+before 'keys confirm' cp node-1.kek copy.kek
 after 'keys promote' reload_everywhere
 after 'keys drop' reload_everywhere
 after 'certs revoke' eventually members_show '^3 voters, can lose 1'
