@@ -75,6 +75,13 @@ impl Collector for Figures {
         if let Some(target) = sources.app.backup_target_status() {
             page.backup_target(&target)?;
         }
+        if let Some(is_confirmed) = sources.app.is_key_copy_confirmed() {
+            page.gauge(
+                "conclave_key_copy_confirmed",
+                "Whether an operator has confirmed an off-site copy of the key that encrypts",
+                u64::from(is_confirmed),
+            )?;
+        }
         page.trails(&sources.app)?;
         page.mails(&sources.app)?;
         page.webhooks(&sources.app)?;

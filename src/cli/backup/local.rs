@@ -293,7 +293,9 @@ fn check_level(rows: &dyn Read, known: u32) -> Result<(), Unusable> {
 
 /// Checks whether the available keys decrypt the secrets in the rows. Otherwise the node would notice it only after its start.
 fn check_sealed(rows: &dyn Read, sealer: &Sealer) -> Result<(), Unusable> {
-    let Some(ForeignSecret { account, secret, key }) = ForeignSecret::find(rows, sealer)? else { return Ok(()) };
+    let Some(ForeignSecret { account, secret, key }) = ForeignSecret::find(rows, sealer)? else {
+        return Ok(());
+    };
     Err(Unusable::SealedOtherwise { what: format!("{secret:?} of account {account}"), id: key.to_string() })
 }
 

@@ -50,11 +50,14 @@ impl Heads {
 
     /// Fails if a later attempt may read more. A writer decides nothing final from such heads.
     pub(super) fn check_settled(&self) -> Result<(), TargetError> {
-        let passing = self.damaged.iter().find_map(|(_, damage)| match &damage.cause {
-            DamageCause::Unreadable(error) if error.is_transient() => Some(error.clone()),
-            _ => None,
-        });
-        passing.map_or(Ok(()), |error| Err(error.into()))
+        for (_, damage) in &self.damaged {
+            if let DamageCause::Unreadable(error) = &damage.cause
+                && error.is_transient()
+            {
+                return Err(error.clone().into());
+            }
+        }
+        Ok(())
     }
 }
 
@@ -196,10 +199,10 @@ impl Target {
             };
 
             reader = self.impatient();
-            names = match damage.cause {
-                DamageCause::WrongKey(_) => reader.skip_same_key::<T>(before, &damage.cause).await?,
-                _ => before,
-            };
+            names = before;
+            if matches!(damage.cause, DamageCause::WrongKey(_)) {
+                names = reader.skip_same_key::<T>(names, &damage.cause).await?;
+            }
             first_damage.get_or_insert(damage);
         }
         Ok((None, first_damage))
