@@ -462,10 +462,28 @@ async fn execute(
         }
         // This creates a data folder, so the settings of a running node must not be used.
         Command::Backup(command @ BackupCommand::Restore(backup::RestoreArgs { account: None, .. })) => {
-            backup::run(load(command.place(), command.place().flags())?, command).await
+            let config = load(command.place(), command.place().flags())?;
+            let data = config.data_dir.clone();
+            backup::run(config, command).await.map_err(|error| explain_data_access(&data, error))
         }
         Command::Backup(command) => backup::run(settings(command.place())?, command).await,
-        Command::Recover(args) => recover::run(load(&args.place, args.place.flags())?, args).await,
+        Command::Recover(args) => {
+            let config = load(&args.place, args.place.flags())?;
+            let data = config.data_dir.clone();
+            recover::run(config, args).await.map_err(|error| explain_data_access(&data, error))
+        }
+    }
+}
+
+/// Adds to the error of a denied access who owns the data directory, and what to do.
+fn explain_data_access(data: &Path, error: Failure) -> Failure {
+    let text = error.to_string();
+    let is_denied = ["Permission denied", "Read-only file system"].iter().any(|cause| text.contains(cause));
+
+    match config::access::find_obstacle_in_data(data).filter(|obstacle| is_denied && !text.contains(obstacle))
+    {
+        Some(obstacle) => format!("{text}: {obstacle}").into(),
+        None => error,
     }
 }
 

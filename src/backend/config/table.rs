@@ -185,7 +185,7 @@ pub const SETTINGS: [Setting; 98] = [
     setting(
         "key_file",
         "",
-        "file with the keys that encrypt data at rest; must not be inside the data directory; default: beside it",
+        "file with the keys that encrypt data at rest; must not be inside the data directory; default: beside it, or inside it if only that is a container's volume",
     ),
     secret(
         "encryption_key",
