@@ -966,8 +966,8 @@ class Client(BaseClient):
         Permission checks appear in the log about 0.2 s later. Of a session's token refreshes, the log has only
         the first of each day (UTC) and those from a new IP address or user agent (`session.refresh`). If records
         are lost on all nodes, a page ends before them, and the next page fails with status 410 and the code
-        `records_lost`; `first` and `last` are the sequence numbers of the lost records. Continue with `after`.
-        Permission: `iam:audit:read`.
+        `records_lost`; `first` and `last` are the sequence numbers of the lost records. Continue with `after`. To
+        poll for new records, send `resume` as `cursor`. Permission: `iam:audit:read`.
 
         `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
         sign-ins among those.
@@ -1002,9 +1002,10 @@ class Client(BaseClient):
 
         `limit`: The page size: 1 to 200, by default 50.
 
-        `cursor`: `next` from the previous page.
+        `cursor`: `next` or `resume` from the previous page.
 
-        `after`: Instead of a cursor: the sequence number of the last record that you have.
+        `after`: Instead of a cursor: the sequence number of the last record that you have. It does not always
+        detect a restore.
         """
         call = Call(
             "GET",
@@ -1131,9 +1132,10 @@ class Client(BaseClient):
 
         `limit`: The page size: 1 to 200, by default 50.
 
-        `cursor`: `next` from the previous page.
+        `cursor`: `next` or `resume` from the previous page.
 
-        `after`: Instead of a cursor: the sequence number of the last record that you have.
+        `after`: Instead of a cursor: the sequence number of the last record that you have. It does not always
+        detect a restore.
         """
         call = Call(
             "GET",
@@ -1257,9 +1259,10 @@ class Client(BaseClient):
 
         `limit`: The page size: 1 to 200, by default 50.
 
-        `cursor`: `next` from the previous page.
+        `cursor`: `next` or `resume` from the previous page.
 
-        `after`: Instead of a cursor: the sequence number of the last record that you have.
+        `after`: Instead of a cursor: the sequence number of the last record that you have. It does not always
+        detect a restore.
         """
         call = Call(
             "GET",
@@ -1355,8 +1358,9 @@ class Client(BaseClient):
     ) -> types.OcsfEventPage:
         """Reads an audit log as OCSF events.
 
-        For a SIEM. The events have the names that you may read. To continue later, send the last
-        `metadata.sequence` as `after`. `raw` and `describe` have no effect. Permission: `iam:audit:read`.
+        For a SIEM. The events have the names that you may read. To poll for new events, send `resume` as
+        `cursor`. After a restore, or if records have expired, a page has only the event `reset` or `gap`. `raw`
+        and `describe` have no effect. Permission: `iam:audit:read`.
 
         `trail`: `acts` (the default): changes and sign-ins. `checks`: access decisions. `denials`: the denied
         sign-ins among those.
@@ -1391,9 +1395,10 @@ class Client(BaseClient):
 
         `limit`: The page size: 1 to 200, by default 50.
 
-        `cursor`: `next` from the previous page.
+        `cursor`: `next` or `resume` from the previous page.
 
-        `after`: Instead of a cursor: the sequence number of the last record that you have.
+        `after`: Instead of a cursor: the sequence number of the last record that you have. It does not always
+        detect a restore.
         """
         call = Call(
             "GET",
@@ -2247,6 +2252,15 @@ class Client(BaseClient):
         )
         return cast("types.ChangedAccounts", self._json(call))
 
+    def confirm_key_copy(self, body: types.KeyCopy, **options: Unpack[WriteOptions]) -> None:
+        """Records that keys have a copy away from the nodes.
+
+        This does not check the copy: `conclave keys confirm` does, and then sends this request. The nodes need
+        not have loaded the keys yet.
+        """
+        call = Call("POST", "/v1/cluster/keys/confirm", WriteOptions, options, json=body)
+        self._send(call)
+
     def create_account_as_operator(
         self,
         body: types.OperatorNewAccount,
@@ -2324,7 +2338,8 @@ class Client(BaseClient):
     def get_backup_status(self, **options: Unpack[CallOptions]) -> types.BackupStatus:
         """Shows the status of the continuous backup.
 
-        Shows what the leader last reported, without reading the target. Works without a leader too.
+        Shows what the leader last reported, and the last restore check, without reading the target. Works without
+        a leader too.
         """
         call = Call("GET", "/v1/cluster/backup-target", CallOptions, options)
         return cast("types.BackupStatus", self._json(call))

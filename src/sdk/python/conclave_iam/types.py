@@ -901,6 +901,15 @@ changed.
 """
 
 
+class AuditGap(TypedDict):
+    """Records that have expired."""
+
+    after: int
+    """The sequence number of the last record that you have."""
+    oldest: int
+    """The sequence number of the oldest record, with which the next page begins."""
+
+
 class AuditHead(TypedDict):
     """The first and the last record of an audit log."""
 
@@ -975,12 +984,27 @@ class AuditRecord(TypedDict):
 
 
 class AuditRecordPage(TypedDict):
-    """A page of a list."""
+    """A page of an audit log."""
 
+    gap: NotRequired[AuditGap]
+    """Only if records have expired before you read them. This page has no records then."""
     items: list[AuditRecord]
     """The items on this page."""
     next: NotRequired[str]
     """The cursor of the next page; missing on the last."""
+    reset: NotRequired[AuditReset]
+    """Only if the cluster was restored or recovered since your last page. This page has no records then."""
+    resume: NotRequired[str]
+    """The `cursor` with which to poll for more, also on the last page. It detects a restore and expired records.
+    Missing with `order=desc` or `until`.
+    """
+
+
+class AuditReset(TypedDict):
+    """A restore or recovery of the cluster."""
+
+    after: int
+    """The sequence number after which the next page begins. Later records that you have read may be undone."""
 
 
 class AuthenticatorAppRequest(TypedDict):
@@ -1065,6 +1089,10 @@ class BackupTarget(TypedDict):
     """
     oldest: NotRequired[BackupPoint | None]
     """The oldest point that can be restored."""
+    restore_check: NotRequired[RestoreCheck | None]
+    """This node's last attempt to plan a restore from its own settings, and to read from the target. `null` before
+    the first.
+    """
     unstored_age_ms: int
     """The age of the oldest change that is not stored, or 0. It also grows while the leader is silent. Without
     `newest`, more may be lost.
@@ -2889,6 +2917,10 @@ class KeptAccess(TypedDict):
 
 
 class Key(TypedDict):
+    copy_confirmed: NotRequired[bool | None]
+    """Whether an operator has confirmed a copy of it. Absent for a missing key, under `conclave dev`, in a test
+    copy, and until an upgrade from 0.6.0 is complete.
+    """
     data_keys: int
     """The number of data keys on this node's disk that it wraps."""
     id: str
@@ -2897,6 +2929,11 @@ class Key(TypedDict):
     """`seals` (encrypts), `opens` (only decrypts) or `missing`."""
     secrets: int
     """The number of replicated secrets that it encrypts."""
+
+
+class KeyCopy(TypedDict):
+    keys: list[str]
+    """The IDs of the keys in the copy."""
 
 
 class KeyCredentials(TypedDict):
@@ -4440,12 +4477,20 @@ class NewWebhookWithSecret(TypedDict):
 
 
 class OcsfEventPage(TypedDict):
-    """A page of a list."""
+    """A page of an audit log."""
 
+    gap: NotRequired[AuditGap]
+    """Only if records have expired before you read them. This page has no records then."""
     items: list[OcsfEvent]
     """The items on this page."""
     next: NotRequired[str]
     """The cursor of the next page; missing on the last."""
+    reset: NotRequired[AuditReset]
+    """Only if the cluster was restored or recovered since your last page. This page has no records then."""
+    resume: NotRequired[str]
+    """The `cursor` with which to poll for more, also on the last page. It detects a restore and expired records.
+    Missing with `order=desc` or `until`.
+    """
 
 
 class Offboarding(TypedDict):
@@ -5499,6 +5544,10 @@ class Report(TypedDict):
 
 
 class Reports(TypedDict):
+    key_copy_confirmed: NotRequired[bool | None]
+    """Whether an operator has confirmed a copy of the key that this node encrypts with. Absent under `conclave dev`,
+    in a test copy, and until an upgrade from 0.6.0 is complete.
+    """
     node: int
     """The ID of the node that collected the reports."""
     pending: NotRequired[PendingWork | None]
@@ -5617,6 +5666,17 @@ class RestoreChanges(TypedDict):
     """Users whose password is not taken from the backup, because somebody else may know it."""
     regained: RestoreList
     """Who gets a group or a role back, which role a permission, and which resource a parent."""
+
+
+class RestoreCheck(TypedDict):
+    """Whether a restore would work."""
+
+    checked_at: str
+    """When this node checked (RFC 3339)."""
+    problem: NotRequired[str | None]
+    """What this node or another one has found, and what to do, for people."""
+    restorable: bool
+    """Whether this node could restore all that the leader had stored."""
 
 
 class RestoreItem(TypedDict):

@@ -430,7 +430,8 @@ export abstract class Operations {
    * checks appear in the log about 0.2 s later. Of a session's token refreshes, the log has only the first of each
    * day (UTC) and those from a new IP address or user agent (`session.refresh`). If records are lost on all nodes,
    * a page ends before them, and the next page fails with status 410 and the code `records_lost`; `first` and
-   * `last` are the sequence numbers of the lost records. Continue with `after`. Permission: `iam:audit:read`.
+   * `last` are the sequence numbers of the lost records. Continue with `after`. To poll for new records, send
+   * `resume` as `cursor`. Permission: `iam:audit:read`.
    */
   listAudit(query?: t.ListAuditQuery, options?: c.ReadOptions): c.Call<t.AuditRecordPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit`, query, queryKeys: ["trail", "action", "target", "by", "user", "success", "since", "until", "order", "about", "address", "raw", "describe", "limit", "cursor", "after"], response: "json" }, options);
@@ -472,8 +473,9 @@ export abstract class Operations {
   /**
    * Reads an audit log as OCSF events
    *
-   * For a SIEM. The events have the names that you may read. To continue later, send the last `metadata.sequence`
-   * as `after`. `raw` and `describe` have no effect. Permission: `iam:audit:read`.
+   * For a SIEM. The events have the names that you may read. To poll for new events, send `resume` as `cursor`.
+   * After a restore, or if records have expired, a page has only the event `reset` or `gap`. `raw` and `describe`
+   * have no effect. Permission: `iam:audit:read`.
    */
   listOcsfEvents(query?: t.ListOcsfEventsQuery, options?: c.ReadOptions): c.Call<t.OcsfEventPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, queryKeys: ["trail", "action", "target", "by", "user", "success", "since", "until", "order", "about", "address", "raw", "describe", "limit", "cursor", "after"], response: "json" }, options);
@@ -911,6 +913,16 @@ export abstract class Operations {
   }
 
   /**
+   * Records that keys have a copy away from the nodes
+   *
+   * This does not check the copy: `conclave keys confirm` does, and then sends this request. The nodes need not
+   * have loaded the keys yet.
+   */
+  confirmKeyCopy(body: t.KeyCopy, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "POST", path: () => path`/v1/cluster/keys/confirm`, json: body, keyed: true }, options);
+  }
+
+  /**
    * Creates an account with its root user
    *
    * Also accepts a tenant creation token, up to its quota. Works while tenant creation is closed, and has no rate
@@ -968,7 +980,8 @@ export abstract class Operations {
   /**
    * Shows the status of the continuous backup
    *
-   * Shows what the leader last reported, without reading the target. Works without a leader too.
+   * Shows what the leader last reported, and the last restore check, without reading the target. Works without a
+   * leader too.
    */
   getBackupStatus(options?: c.CallOptions): c.Call<t.BackupStatus> {
     return this.call({ method: "GET", path: () => path`/v1/cluster/backup-target`, response: "json" }, options);

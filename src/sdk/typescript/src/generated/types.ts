@@ -861,6 +861,14 @@ export interface AuditChange {
   to?: string;
 }
 
+/** Records that have expired. */
+export interface AuditGap {
+  /** The sequence number of the last record that you have. */
+  after: number;
+  /** The sequence number of the oldest record, with which the next page begins. */
+  oldest: number;
+}
+
 /** The first and the last record of an audit log. */
 export interface AuditHead {
   /** The account that the audit log belongs to. */
@@ -931,12 +939,27 @@ export interface AuditRecord {
   targets?: AuditName[];
 }
 
-/** A page of a list. */
+/** A page of an audit log. */
 export interface AuditRecordPage {
+  /** Only if records have expired before you read them. This page has no records then. */
+  gap?: AuditGap;
   /** The items on this page. */
   items: AuditRecord[];
   /** The cursor of the next page; missing on the last. */
   next?: string;
+  /** Only if the cluster was restored or recovered since your last page. This page has no records then. */
+  reset?: AuditReset;
+  /**
+   * The `cursor` with which to poll for more, also on the last page. It detects a restore and expired records.
+   * Missing with `order=desc` or `until`.
+   */
+  resume?: string;
+}
+
+/** A restore or recovery of the cluster. */
+export interface AuditReset {
+  /** The sequence number after which the next page begins. Later records that you have read may be undone. */
+  after: number;
 }
 
 /** A new authenticator app. */
@@ -1015,6 +1038,11 @@ export interface BackupTarget {
   newest?: BackupPoint | null;
   /** The oldest point that can be restored. */
   oldest?: BackupPoint | null;
+  /**
+   * This node's last attempt to plan a restore from its own settings, and to read from the target. `null` before
+   * the first.
+   */
+  restore_check?: RestoreCheck | null;
   /**
    * The age of the oldest change that is not stored, or 0. It also grows while the leader is silent. Without
    * `newest`, more may be lost.
@@ -2862,6 +2890,11 @@ export interface KeptAccess {
 }
 
 export interface Key {
+  /**
+   * Whether an operator has confirmed a copy of it. Absent for a missing key, under `conclave dev`, in a test
+   * copy, and until an upgrade from 0.6.0 is complete.
+   */
+  copy_confirmed?: boolean | null;
   /** The number of data keys on this node's disk that it wraps. */
   data_keys: number;
   /** The key ID, which reveals nothing about the key. */
@@ -2870,6 +2903,11 @@ export interface Key {
   role: string;
   /** The number of replicated secrets that it encrypts. */
   secrets: number;
+}
+
+export interface KeyCopy {
+  /** The IDs of the keys in the copy. */
+  keys: string[];
 }
 
 /** A sign-in with an API key. */
@@ -4393,12 +4431,21 @@ export type NonceRequest = "off" | "required";
 /** An event of OCSF 1.3.0. `class_uid` says which attributes it has. */
 export type OcsfEvent = { [key: string]: unknown };
 
-/** A page of a list. */
+/** A page of an audit log. */
 export interface OcsfEventPage {
+  /** Only if records have expired before you read them. This page has no records then. */
+  gap?: AuditGap;
   /** The items on this page. */
   items: OcsfEvent[];
   /** The cursor of the next page; missing on the last. */
   next?: string;
+  /** Only if the cluster was restored or recovered since your last page. This page has no records then. */
+  reset?: AuditReset;
+  /**
+   * The `cursor` with which to poll for more, also on the last page. It detects a restore and expired records.
+   * Missing with `order=desc` or `until`.
+   */
+  resume?: string;
 }
 
 /** The access of a user to each application. */
@@ -5429,6 +5476,11 @@ export interface Report {
 }
 
 export interface Reports {
+  /**
+   * Whether an operator has confirmed a copy of the key that this node encrypts with. Absent under `conclave dev`,
+   * in a test copy, and until an upgrade from 0.6.0 is complete.
+   */
+  key_copy_confirmed?: boolean | null;
   /** The ID of the node that collected the reports. */
   node: number;
   /** What waits for an administrator, as after a restore. `null` if the node could not read it. */
@@ -5543,6 +5595,16 @@ export interface RestoreChanges {
   protected: RestoreList;
   /** Who gets a group or a role back, which role a permission, and which resource a parent. */
   regained: RestoreList;
+}
+
+/** Whether a restore would work. */
+export interface RestoreCheck {
+  /** When this node checked (RFC 3339). */
+  checked_at: string;
+  /** What this node or another one has found, and what to do, for people. */
+  problem?: string | null;
+  /** Whether this node could restore all that the leader had stored. */
+  restorable: boolean;
 }
 
 /** An object that a restore affects. */
@@ -7174,9 +7236,12 @@ export interface ListAuditQuery {
   describe?: boolean;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
-  /** `next` from the previous page. */
+  /** `next` or `resume` from the previous page. */
   cursor?: string;
-  /** Instead of a cursor: the sequence number of the last record that you have. */
+  /**
+   * Instead of a cursor: the sequence number of the last record that you have. It does not always detect a
+   * restore.
+   */
   after?: number;
 }
 
@@ -7210,9 +7275,12 @@ export interface ListClusterAuditQuery {
   raw?: boolean;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
-  /** `next` from the previous page. */
+  /** `next` or `resume` from the previous page. */
   cursor?: string;
-  /** Instead of a cursor: the sequence number of the last record that you have. */
+  /**
+   * Instead of a cursor: the sequence number of the last record that you have. It does not always detect a
+   * restore.
+   */
   after?: number;
 }
 
@@ -7246,9 +7314,12 @@ export interface ListClusterOcsfEventsQuery {
   raw?: boolean;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
-  /** `next` from the previous page. */
+  /** `next` or `resume` from the previous page. */
   cursor?: string;
-  /** Instead of a cursor: the sequence number of the last record that you have. */
+  /**
+   * Instead of a cursor: the sequence number of the last record that you have. It does not always detect a
+   * restore.
+   */
   after?: number;
 }
 
@@ -7291,9 +7362,12 @@ export interface ListOcsfEventsQuery {
   describe?: boolean;
   /** The page size: 1 to 200, by default 50. */
   limit?: number;
-  /** `next` from the previous page. */
+  /** `next` or `resume` from the previous page. */
   cursor?: string;
-  /** Instead of a cursor: the sequence number of the last record that you have. */
+  /**
+   * Instead of a cursor: the sequence number of the last record that you have. It does not always detect a
+   * restore.
+   */
   after?: number;
 }
 
