@@ -24,7 +24,7 @@ use conclave_cluster::archive::{self, Archive, ArchiveError, ArchivedFile, Conte
 use conclave_cluster::state::Row;
 use serde::Serialize;
 
-use super::{BadInput, Failure, PlaceArgs};
+use super::{BadInput, Failure, PlaceArgs, say};
 use crate::app::KeyRing;
 use crate::auth::key_file::KeySource;
 use crate::clock::rfc3339;
@@ -312,28 +312,28 @@ fn records_in(file: &ArchivedFile) -> Result<(Chain, Block), ArchiveError> {
 
 fn print(report: &Report, json: bool, what: &str) -> Result<(), Failure> {
     if json {
-        println!("{}", serde_json::to_string(report)?);
+        say(&serde_json::to_string(report)?);
         return Ok(());
     }
     let Report { revision, at, rows, accounts, files, bytes, cluster, node, created_at, .. } = report;
-    println!("{} {what}", report.file.display());
-    println!("revision  {revision} of {at}");
-    println!("holds     {rows} rows of {accounts} accounts, {bytes} bytes");
+    say(&format!("{} {what}", report.file.display()));
+    say(&format!("revision  {revision} of {at}"));
+    say(&format!("holds     {rows} rows of {accounts} accounts, {bytes} bytes"));
     if *files > 0 {
-        println!("files     {files} with archived audit records");
+        say(&format!("files     {files} with archived audit records"));
     }
-    println!("made      {created_at} by node {node} of cluster {cluster}");
+    say(&format!("made      {created_at} by node {node} of cluster {cluster}"));
     if let Some(account) = &report.account {
-        println!("account   {account} only");
+        say(&format!("account   {account} only"));
     }
     if let Some(key) = &report.key {
-        println!("key       {key}");
+        say(&format!("key       {key}"));
     }
     if report.unknown_rows > 0 {
-        println!(
+        say(&format!(
             "unknown   {} rows that this version does not read: restore with a newer one",
             report.unknown_rows
-        );
+        ));
     }
     Ok(())
 }

@@ -55,7 +55,7 @@ pub(super) enum KeysCommand {
         #[command(flatten)]
         place: PlaceArgs,
     },
-    /// Remove all keys except the first from the key file. A node that still needs them rejects the reload.
+    /// Remove all keys except the first from the key file. This fails while the node on this machine still needs them.
     Drop {
         #[command(flatten)]
         place: PlaceArgs,
@@ -115,14 +115,20 @@ fn shown(role: &str) -> &str {
 const PATH: &str = "/v1/cluster/keys";
 
 pub(super) async fn run(config: &Config, command: &KeysCommand) -> Result<(), Failure> {
-    match command {
+    let result = match command {
         KeysCommand::Status { json, .. } => status(config, *json).await,
         KeysCommand::Reload { .. } => reload(config).await,
         KeysCommand::Add { .. } => edit(config, KeyEdit::Add),
         KeysCommand::Confirm { file, .. } => copy::confirm(config, file).await,
         KeysCommand::Promote { .. } => edit(config, KeyEdit::Promote),
-        KeysCommand::Drop { .. } => edit(config, KeyEdit::DropOthers),
+        KeysCommand::Drop { .. } => drop_others(config).await,
+    };
+
+    // A rotation outdates the copy that has kept the key file from vanishing with its container.
+    for path in config.find_volatile_paths().iter().filter(|path| path.content == "key file") {
+        crate::terminal::note(&format!("warning: {path}. {}", path.remedy));
     }
+    result
 }
 
 /// What to do about a key without a confirmed copy.
@@ -159,6 +165,23 @@ async fn reload(config: &Config) -> Result<(), Failure> {
             return Ok(());
         }
     }
+}
+
+/// Without a running node, as on the host of containers, only a later reload notices that a key is still needed.
+async fn drop_others(config: &Config) -> Result<(), Failure> {
+    let kept = operator::keys(config).ok().and_then(|keys| keys.key_ids().next()).map(|id| id.to_string());
+    let loaded = operator::ask(config, "GET", PATH).await.and_then(|answer| read::<Keys>(&answer));
+
+    let is_needed = |key: &&Key| Some(&key.id) != kept.as_ref() && key.data_keys + key.secrets > 0;
+    if let Some(key) = loaded.iter().flat_map(|loaded| &loaded.keys).find(is_needed) {
+        return Err(format!(
+            "the node still has data that is encrypted with key {}, so nothing was dropped: run `conclave keys reload` on \
+             all nodes, and check `conclave keys status`",
+            key.id
+        )
+        .into());
+    }
+    edit(config, KeyEdit::DropOthers)
 }
 
 fn edit(config: &Config, edit: KeyEdit) -> Result<(), Failure> {

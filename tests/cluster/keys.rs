@@ -159,8 +159,11 @@ async fn a_key_is_replaced_while_three_nodes_serve() {
 
     // Then it comes first. The old one cannot go before all is sealed again.
     must(&keys(processes.settings(0), &["promote"]));
-    let both = fs::read(&key_file).unwrap();
-    must(&keys(processes.settings(0), &["drop"]));
+    let both = fs::read_to_string(&key_file).unwrap();
+    let early = keys(processes.settings(0), &["drop"]);
+    assert!(String::from_utf8_lossy(&early.stderr).contains("nothing was dropped"), "{early:?}");
+    assert_eq!(fs::read_to_string(&key_file).unwrap(), both);
+    fs::write(&key_file, both.lines().next().unwrap()).unwrap();
     let refused = keys(processes.settings(0), &["reload"]);
     let said = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(!refused.status.success() && said.contains("key_still_needed"), "{said}");

@@ -171,9 +171,9 @@ pub fn check_empty<E>(data: &Path) -> Result<(), OfflineError<E>> {
         let name = entry.map_err(files::at(data))?.file_name();
         let name = name.to_string_lossy();
         let ignored = ["lock", "lost+found", DataFolder::SEEKING_FILE, DataFolder::JOINING_FILE];
-        // If the folder is a container's only volume, it holds the key file too.
-        let is_key_file = Path::new(&*name).extension().is_some_and(|extension| extension == "kek");
-        if !(ignored.contains(&&*name) || is_key_file || is_of_attempt(&name)) {
+        // If the folder is a container's only volume, it holds the key file too, and the mark beside that.
+        let is_of_key = Path::new(&*name).extension().is_some_and(|end| end == "kek" || end == "member");
+        if !(ignored.contains(&&*name) || is_of_key || is_of_attempt(&name)) {
             return Err(OfflineError::NotEmpty(data.to_owned()));
         }
     }

@@ -12,6 +12,7 @@ use crate::auth::key_file::KeySource;
 use crate::config::Config;
 use crate::domain::federation::ProviderId;
 use crate::domain::restore::{self, RestoreOptions};
+use crate::say;
 use crate::terminal::printable;
 use crate::{Failure, transfer};
 
@@ -87,9 +88,9 @@ pub(super) async fn restore(
 
     let response = transfer::post_file(config, &path, file).await?;
     if json {
-        println!("{}", response.trim_end());
+        say(response.trim_end());
     } else {
-        print!("{}", describe(&serde_json::from_str(&response)?, file, args.dry_run, keep_api_keys));
+        say(describe(&serde_json::from_str(&response)?, file, args.dry_run, keep_api_keys).trim_end());
     }
     Ok(())
 }

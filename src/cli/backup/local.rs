@@ -15,7 +15,7 @@ use conclave_cluster::{Blobs, Clock, ClusterId, Identity, LogTime, Member, Syste
 use serde_json::{Value, json};
 
 use super::{Report, describe_left_to_do, records_in, test_copy};
-use crate::Failure;
+use crate::{Failure, say};
 use crate::app::backups::foreign_secret::ForeignSecret;
 use crate::app::{self, KeyRing};
 use crate::auth::key_file::KeySource;
@@ -116,7 +116,7 @@ pub(super) fn restore(
         .map_err(|error| failed(&error))?;
 
     if json {
-        println!("{}", new.to_json());
+        say(&new.to_json().to_string());
     } else {
         new.print(&describe_left_to_do(keep_api_keys));
     }
@@ -206,22 +206,22 @@ impl NewCluster {
         let Self { data, identity, source, pending, ahead_ms, .. } = self;
         let Dropped { accounts, sessions, api_keys, recovery_secrets, invitations } = self.dropped;
 
-        println!("{} is node {} of the new cluster {}", data.display(), identity.node, identity.cluster);
-        println!("revision  {} (backup revision {})", source.revision + 1, source.backup_revision);
-        println!("holds     {accounts} accounts");
-        println!(
+        say(&format!("{} is node {} of the new cluster {}", data.display(), identity.node, identity.cluster));
+        say(&format!("revision  {} (backup revision {})", source.revision + 1, source.backup_revision));
+        say(&format!("holds     {accounts} accounts"));
+        say(&format!(
             "dropped   {sessions} sessions, {api_keys} API keys and client secrets, {recovery_secrets} recovery secrets, \
          {invitations} open invitations"
-        );
-        println!(
+        ));
+        say(&format!(
             "waiting   {} directories without a key, {} paused webhooks, {} applications with stopped provisioning",
             pending.directories_without_key, pending.paused_webhooks, pending.stopped_provisioning
-        );
+        ));
         if *ahead_ms >= 1_000 {
-            println!(
+            say(&format!(
                 "time      moved back by {} s, to the present: the cluster was ahead of it",
                 ahead_ms / 1_000
-            );
+            ));
         }
         print_next_steps(pending.is_test_copy, self.test_url.as_ref(), left_to_do);
     }
@@ -229,17 +229,15 @@ impl NewCluster {
 
 fn print_next_steps(is_test_copy: bool, test_url: Option<&Label>, left_to_do: &str) {
     if let Some(url) = test_url {
-        println!("url       {url}");
+        say(&format!("url       {url}"));
     }
     if is_test_copy {
-        print!("\n{}", test_copy::NOTES);
+        say(format!("\n{}", test_copy::NOTES).trim_end());
         return;
     }
 
-    println!(
-        "Start it with the same configuration; other nodes join as new nodes, with empty data directories."
-    );
-    print!("\n{left_to_do}");
+    say("Start it with the same configuration; other nodes join as new nodes, with empty data directories.");
+    say(format!("\n{left_to_do}").trim_end());
 }
 
 /// The interrupted command had its own flags.
@@ -251,9 +249,11 @@ pub(super) fn report_finished(config: &Config, wants_test_copy: bool, json: bool
     }
 
     if json {
-        println!("{}", json!({"finished": true, "data": folder}));
+        say(&json!({"finished": true, "data": folder}).to_string());
     } else {
-        println!("An interrupted restore or recovery is now complete: {folder} is a node's data directory.");
+        say(&format!(
+            "An interrupted restore or recovery is now complete: {folder} is a node's data directory."
+        ));
     }
     Ok(())
 }
@@ -318,15 +318,13 @@ pub(super) fn list(config: &Config, folder: Option<PathBuf>, as_json: bool) -> R
     for report in &found {
         if as_json {
             let Report { file, bytes, cluster, revision, created_at, account, .. } = report;
-            println!(
-                "{}",
-                json!({"file": file, "bytes": bytes, "cluster": cluster, "revision": revision,
+            say(&json!({"file": file, "bytes": bytes, "cluster": cluster, "revision": revision,
                     "created_at": created_at, "account": account})
-            );
+            .to_string());
         } else {
             let of = report.account.as_deref().unwrap_or("whole cluster");
             let Report { created_at, revision, bytes, file, .. } = report;
-            println!("{created_at}  {revision:>12}  {bytes:>12}  {of}  {}", file.display());
+            say(&format!("{created_at}  {revision:>12}  {bytes:>12}  {of}  {}", file.display()));
         }
     }
     Ok(())

@@ -241,6 +241,8 @@ pub const RENAMED_ADOPTIONS: u32 = 9;
 pub const CLAIMED_GRANTS: u32 = 9;
 /// Each changed role, membership and MFA factor has an audit record, also after an import or a restore.
 pub const RIGHT_RECORDS: u32 = 9;
+/// Every leader reads the numbered heads of a backup target.
+pub const NUMBERED_HEADS: u32 = 9;
 /// `strict_mfa` of a group that users activate, and the email about an activation.
 pub const STRICT_MFA: u32 = 9;
 /// An author keeps the rights of her activation while she could repeat it.

@@ -171,7 +171,7 @@ async fn a_member_starts_without_its_authority_file() {
 
 #[tokio::test]
 async fn a_named_restore_is_repeated_only_until_its_marker_is_stored() {
-    let mut site = Site::new(2, 2).await;
+    let mut site = Site::new(2, 1).await;
     let once = site.once();
     let once = once.each_ref().map(String::as_str);
     let marker = site.crew.folder.path().join("target/restores/drill");
@@ -218,4 +218,19 @@ async fn a_named_restore_joins_a_running_cluster_without_its_target() {
     }
     site.crew.start(1);
     site.crew.voters(0, 2).await;
+}
+
+#[tokio::test]
+async fn a_named_restore_waits_until_the_other_nodes_say_that_they_are_empty() {
+    let mut site = Site::new(3, 2).await;
+    let once = site.once();
+    let once = once.each_ref().map(String::as_str);
+
+    site.crew.spawn(1, &once, None);
+    site.crew.says(1, "Waiting for 1 more of the other nodes").await;
+    assert!(!site.is_member(1));
+
+    site.crew.spawn(2, &once, None);
+    site.crew.says(1, "nothing is left to restore").await;
+    assert!(site.is_member(1) && !site.is_member(2));
 }

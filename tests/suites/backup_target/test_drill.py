@@ -82,7 +82,13 @@ class Drill(Scenario):
 
         self.provision_machines()
         first, *others = self.nodes
-        first.run("backup", "restore", self.target, "--data-dir", str(first.data), "--keep-api-keys")
+        restore = first.try_run("backup", "restore", self.target, "--data-dir", str(first.data), "--keep-api-keys")
+        self.assertEqual(restore.returncode, 0, restore)
+        # The copy is from before the new key became the first.
+        self.assertIn("conclave keys promote", restore.stderr)
+        first.run("keys", "promote")
+        for node in others:
+            shutil.copy(first.key_file, node.key_file)
         start_nodes(first)
         start_nodes(*others)
         wait_for("three voters", lambda: sum(member["is_voter"] for member in first.read_json("members")["members"]), 3)

@@ -14,7 +14,7 @@
 //! - **No object is written twice.** So a bucket may forbid overwrites, and an old key still opens its own points. Heads count
 //!   down, so that the first name of a listing is the newest.
 //! - **Release 0.6.0 knows only the first head**, which it overwrote. From there it follows the segments, so the leaders of
-//!   both releases continue each other.
+//!   both releases continue each other. Only while it may still lead, that head is replaced now and then.
 //! - **A head describes its whole history**, also the part that earlier leaders wrote. A restore needs only the newest one,
 //!   and retention changes no head but its own.
 //! - **Each segment repeats the head**, so a lost or outdated head loses no change.

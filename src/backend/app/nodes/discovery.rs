@@ -140,6 +140,22 @@ pub async fn discover(search: Search<'_>, authority: &Authority) -> Result<Found
     }
 }
 
+/// Tells the others that this node is empty, until the result is dropped. It lets nobody found a cluster.
+pub async fn announce_empty(listen: SocketAddr, authority: &Authority) -> Result<Listener, NotDiscovered> {
+    let own = Ticket { ticket: draw_ticket()?, yielded_to: Some(Uuid::nil()) };
+    // A node that has yielded stores nothing more.
+    let seeker = Seeker { path: PathBuf::new(), own: Mutex::new(own) };
+
+    let listening = Listener::bind(listen, authority, Arc::new(seeker)).await;
+    listening.map_err(|error| NotDiscovered::Listen { address: listen, reason: error.to_string() })
+}
+
+fn draw_ticket() -> Result<Uuid, NotDiscovered> {
+    let mut bytes = [0; 16];
+    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| NotDiscovered::Randomness)?;
+    Ok(uuid::Builder::from_random_bytes(bytes).into_uuid())
+}
+
 /// Removes the files of the search, once the data folder belongs to a member.
 ///
 /// # Errors
@@ -190,10 +206,7 @@ impl Seeker {
         let own = match fs::read_to_string(&path) {
             Ok(text) => toml::from_str(&text).map_err(|_| NotDiscovered::Damaged(path.clone()))?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let mut bytes = [0; 16];
-                aws_lc_rs::rand::fill(&mut bytes).map_err(|_| NotDiscovered::Randomness)?;
-                let own =
-                    Ticket { ticket: uuid::Builder::from_random_bytes(bytes).into_uuid(), yielded_to: None };
+                let own = Ticket { ticket: draw_ticket()?, yielded_to: None };
                 write(&path, &own).map_err(failed)?;
                 own
             }

@@ -54,7 +54,7 @@ fn describe_conflict(clusters: &[FoundCluster]) -> String {
     let clusters: Vec<String> = clusters.iter().map(ToString::to_string).collect();
     format!(
         "discovered more than one cluster, so this node joins none: {}. Stop the nodes from before the restore or \
-         recovery, and empty their data directories",
+         recovery, and delete their data, but no key file",
         clusters.join("; ")
     )
 }

@@ -38,7 +38,7 @@ use crate::domain::node::{self, NodeAuthority, NodeCommand};
 use crate::domain::{AccountId, Action, Read, Sealed};
 
 pub use admission::EnrolmentHandler;
-pub use discovery::{Found, NotDiscovered, Search, discover, forget, read_authority};
+pub use discovery::{Found, NotDiscovered, Search, announce_empty, discover, forget, read_authority};
 pub use enrolment::{NotEnrolled, Ticket, enrol};
 pub use joining::join_discovered;
 pub use requests::NodeRequestHandler;

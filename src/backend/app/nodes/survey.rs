@@ -20,7 +20,7 @@ pub struct Survey {
     /// The addresses of searching nodes, by ticket.
     pub(super) seekers: BTreeMap<Uuid, String>,
     /// What the operator must know about nodes that are neither, and may belong to a cluster.
-    pub(super) obstacles: Vec<String>,
+    pub obstacles: Vec<String>,
     /// The errors of addresses where no node responds.
     pub(super) silent: Vec<EnrolError>,
 }
@@ -53,6 +53,11 @@ impl Survey {
     /// Whether there is no sign of a cluster, so that one may be founded or restored.
     pub fn is_vacant(&self) -> bool {
         self.clusters.is_empty() && self.obstacles.is_empty()
+    }
+
+    /// The nodes that have responded that they have no data. A silent one may still have some.
+    pub fn count_empty(&self) -> usize {
+        self.seekers.len()
     }
 
     fn add(&mut self, address: String, response: Result<EnrolmentResponse, EnrolError>) {

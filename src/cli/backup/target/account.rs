@@ -22,7 +22,7 @@ use crate::config::Config;
 use crate::domain::restore::Rewound;
 use crate::domain::rows::prefix_of;
 use crate::domain::{AccountId, account};
-use crate::{Failure, operator, transfer};
+use crate::{Failure, operator, say, transfer};
 
 #[derive(Deserialize)]
 struct RunningCluster {
@@ -68,7 +68,7 @@ pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreA
 
     let is_dry_run = args.options.dry_run;
     if args.json {
-        println!("{}", summary.add_to_json(operator::read(&response)?, is_dry_run));
+        say(&summary.add_to_json(operator::read(&response)?, is_dry_run).to_string());
         return Ok(());
     }
     let (verb, end) = if is_dry_run { ("would be", DRY_RUN) } else { ("is", "") };
@@ -80,7 +80,7 @@ pub(super) async fn restore(config: &Config, account: AccountId, args: &RestoreA
     if changes.is_none_or(|changes| !changes.new_account) {
         text.push_str(&describe_undo(undo_revision, is_own));
     }
-    print!("{text}{end}");
+    say(format!("{text}{end}").trim_end());
     Ok(())
 }
 

@@ -10,7 +10,8 @@ use serde_json::json;
 use super::OpenTarget;
 use super::point::RestorePoint;
 use super::scratch::Scratch;
-use crate::Failure;
+use crate::{Failure, say};
+use crate::app::backups::target::History;
 use crate::backup::account::DRY_RUN;
 use crate::backup::local::{self, RowSource, Unusable};
 use crate::backup::{RestoreArgs, off_runtime};
@@ -58,7 +59,7 @@ async fn restore_now(config: Config, args: &RestoreArgs) -> Result<(), Failure> 
     .await?;
 
     if args.json {
-        println!("{}", summary.add_to_json(new.to_json(), false));
+        say(&summary.add_to_json(new.to_json(), false).to_string());
     } else {
         new.print(&summary.describe_left_to_do(keep_api_keys));
     }
@@ -70,9 +71,9 @@ async fn preview(config: &Config, args: &RestoreArgs) -> Result<(), Failure> {
     let point = reach_point(&target, args, None).await?;
 
     if args.json {
-        println!("{}", point.summary.add_to_json(json!({}), true));
+        say(&point.summary.add_to_json(json!({}), true).to_string());
     } else {
-        println!("{}", DRY_RUN.trim());
+        say(DRY_RUN.trim());
     }
     Ok(())
 }
@@ -84,10 +85,24 @@ async fn reach_point(
 ) -> Result<RestorePoint, Failure> {
     let history = target.select_history(args.point.history.as_deref())?;
     let options = args.options.to_options()?;
+    warn_of_retired_key(target, history);
 
     let mut point =
         target.replay_and_rewind(history, args.point.to, None, options, scratch.map(Scratch::path)).await?;
     target.report_later_histories(history, None, args.point.to.is_some(), &mut point.summary);
     point.summary.confirm(args).await?;
     Ok(point)
+}
+
+/// A copy of the key file from before `keys promote` opens everything, but would undo the rotation.
+fn warn_of_retired_key(target: &OpenTarget, history: &History) {
+    let Some(full) = history.full_backups.last() else { return };
+
+    if target.keys.sealer().key_ids().skip(1).any(|id| id.to_string() == full.key) {
+        note(&format!(
+            "warning: the cluster encrypted with key {}, but the new one encrypts with the first key of the key file. If that \
+             is an older key, run `conclave keys promote` before you start a node",
+            full.key
+        ));
+    }
 }

@@ -11,7 +11,7 @@ use crate::app::backups::target::{History, TargetError, Verified};
 use crate::clock::rfc3339;
 use crate::config::Config;
 use crate::terminal::{counted, note, printable, size};
-use crate::{Failure, operator};
+use crate::{Failure, operator, say};
 
 pub(crate) async fn check(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
     let storage = open_storage(config, location)?;
@@ -22,13 +22,13 @@ pub(crate) async fn check(config: &Config, location: Option<&Path>, as_json: boo
     let is_protected = storage.check().await? == Deletion::Protected;
 
     if as_json {
-        println!("{}", json!({"target": storage.to_string(), "usable": true, "protected": is_protected}));
+        say(&json!({"target": storage.to_string(), "usable": true, "protected": is_protected}).to_string());
     } else if is_protected {
-        println!(
+        say(&format!(
             "{storage} is usable: this machine can write, read and list there, and the bucket protects new objects from deletion"
-        );
+        ));
     } else {
-        println!("{storage} is usable: this machine can write, read, list and delete there");
+        say(&format!("{storage} is usable: this machine can write, read, list and delete there"));
     }
     Ok(())
 }
@@ -43,12 +43,12 @@ async fn is_test_copy(config: &Config) -> bool {
 pub(crate) async fn list(config: &Config, location: Option<&Path>, as_json: bool) -> Result<(), Failure> {
     let target = OpenTarget::open(config, location, None).await?;
     if target.catalog.histories.is_empty() {
-        note(&format!("{} has no backups yet", target.name));
+        note(&format!("{} has no backups yet, or they are below a prefix", target.name));
     }
 
     for history in &target.catalog.histories {
         if as_json {
-            println!("{}", history_to_json(history));
+            say(&history_to_json(history).to_string());
         } else {
             print_history(history);
         }
@@ -99,9 +99,9 @@ pub(crate) async fn verify(
     let name = &target.name;
     let is_valid = is_restorable && damage.is_empty();
     if as_json {
-        println!("{}", json!({"target": name, "valid": is_valid, "histories": results, "damage": damage}));
+        say(&json!({"target": name, "valid": is_valid, "histories": results, "damage": damage}).to_string());
     } else if is_valid {
-        println!("{name} is valid");
+        say(&format!("{name} is valid"));
     }
 
     if !damage.is_empty() {
@@ -112,54 +112,54 @@ pub(crate) async fn verify(
 
 fn print_verified(history: &History, verified: &Verified) {
     print_name(history);
-    println!(
+    say(&format!(
         "verified  {} and {}",
         counted(verified.full_backups, "full backup"),
         counted(verified.changes, "change")
-    );
+    ));
     if let Some(point) = verified.reached {
-        println!("reached   revision {} of {}", point.revision, rfc3339(point.at));
+        say(&format!("reached   revision {} of {}", point.revision, rfc3339(point.at)));
     }
     print_gaps(history);
-    println!();
+    say("");
 }
 
 fn print_history(history: &History) {
     print_name(history);
     for range in &history.ranges {
-        println!("range     {range}");
+        say(&format!("range     {range}"));
     }
     if history.ranges.is_empty() {
-        println!("range     none before the first full backup");
+        say("range     none before the first full backup");
     }
     print_gaps(history);
     for backup in &history.full_backups {
         let created = rfc3339(backup.created);
         let key = printable(&backup.key);
-        println!(
+        say(&format!(
             "full      {created}, revision {}, {}, key {key}",
             backup.point.revision,
             size(backup.bytes)
-        );
+        ));
     }
-    println!();
+    say("");
 }
 
 fn print_name(history: &History) {
     let remark = if history.is_fork { " (forked: another history has the same cluster ID)" } else { "" };
-    println!("history   {} of cluster {}{remark}", history.id, history.cluster);
+    say(&format!("history   {} of cluster {}{remark}", history.id, history.cluster));
     if let Some(url) = &history.origin.url {
-        println!("url       {}", printable(url));
+        say(&format!("url       {}", printable(url)));
     }
     if let Some(predecessor) = history.origin.restored_from {
-        println!("origin    {predecessor}");
+        say(&format!("origin    {predecessor}"));
     }
 }
 
 fn print_gaps(history: &History) {
     for gap in &history.gaps {
         let until = gap.until.map_or_else(|| "the next full backup".to_owned(), |point| rfc3339(point.at));
-        println!("gap       {} to {until}, after revision {}", rfc3339(gap.since), gap.after.revision);
+        say(&format!("gap       {} to {until}, after revision {}", rfc3339(gap.since), gap.after.revision));
     }
 }
 

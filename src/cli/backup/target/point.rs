@@ -109,6 +109,13 @@ impl OpenTarget {
         goes_back: bool,
         summary: &mut Summary,
     ) {
+        for cluster in self.catalog.unavailable.iter().filter(|_| goes_back) {
+            summary.losses.push(format!(
+                "cluster {cluster} cannot be read now. If it continues this one, secrets that it has revoked can work again: \
+                 try again later"
+            ));
+        }
+
         for other in &self.catalog.histories {
             let is_later =
                 other.complete_at > history.complete_at && other.end.revision > summary.point.revision;

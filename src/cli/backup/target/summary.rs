@@ -7,7 +7,7 @@ use conclave_cluster::ClusterId;
 use conclave_cluster::state::Point;
 use serde_json::{Value, json};
 
-use crate::Failure;
+use crate::{Failure, say};
 use crate::backup::RestoreArgs;
 use crate::backup::account::{Changes, DELETES_NEWER};
 use crate::clock::{LogTime, rfc3339};
@@ -33,7 +33,7 @@ impl Summary {
     /// Prints the point. If something is lost, fails unless the operator accepts that.
     pub(super) async fn confirm(&self, args: &RestoreArgs) -> Result<(), Failure> {
         if !args.json {
-            println!("{}", self.describe(args));
+            say(&self.describe(args));
         }
 
         let Some(loss) = self.describe_loss() else { return Ok(()) };

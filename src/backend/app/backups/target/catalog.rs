@@ -20,6 +20,8 @@ pub struct Catalog {
     pub damage: Vec<Damage>,
     /// The other clusters of which nothing can be read.
     pub ignored: Vec<ClusterId>,
+    /// Those of them that a later attempt may read.
+    pub unavailable: Vec<ClusterId>,
 }
 
 impl Catalog {
@@ -70,8 +72,10 @@ impl Target {
                 continue;
             }
 
-            let heads = hasty.read_heads(cluster).await.unwrap_or_default();
-            let histories = hasty.group_heads(heads).await.unwrap_or_default();
+            let result = hasty.read_histories(cluster).await;
+            let may_pass = matches!(&result, Err(TargetError::Storage(error)) if error.is_transient());
+            let histories = result.unwrap_or_default();
+            catalog.unavailable.extend(may_pass.then_some(cluster));
             catalog.ignored.extend(histories.is_empty().then_some(cluster));
             catalog.histories.extend(histories);
         }
@@ -80,7 +84,6 @@ impl Target {
         Ok(catalog)
     }
 
-    /// For a writer, which deletes by them.
     pub(super) async fn read_histories(&self, cluster: ClusterId) -> Result<Vec<History>, TargetError> {
         let heads = self.read_heads(cluster).await?;
         heads.check_settled()?;

@@ -87,6 +87,10 @@ impl Head {
         self.spans().any(|span| span.timeline == timeline)
     }
 
+    pub(super) fn knows(&self, timeline: Uuid) -> bool {
+        self.uses(timeline) || self.bypassed.contains(&timeline)
+    }
+
     pub(super) fn begin_span(&mut self, span: Span) {
         if span.follows_gap {
             self.full_needed_from = span.start.revision;

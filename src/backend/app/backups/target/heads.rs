@@ -48,11 +48,12 @@ impl Heads {
         Vec::from_iter(timelines)
     }
 
-    /// Fails if a later attempt may read more. A writer decides nothing final from such heads.
+    /// Fails if a later attempt may find a timeline of which nothing is known yet. Nothing final is decided from such heads.
     pub(super) fn check_settled(&self) -> Result<(), TargetError> {
-        for (_, damage) in &self.damaged {
+        for (timeline, damage) in &self.damaged {
             if let DamageCause::Unreadable(error) = &damage.cause
                 && error.is_transient()
+                && !self.readable.iter().any(|head| head.knows(*timeline))
             {
                 return Err(error.clone().into());
             }

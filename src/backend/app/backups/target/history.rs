@@ -102,8 +102,7 @@ impl History {
     }
 
     pub fn plan(&self, goal: Goal) -> Result<Plan, TargetError> {
-        let is_known = |timeline: Uuid| self.head.uses(timeline) || self.head.bypassed.contains(&timeline);
-        let is_relevant = |timeline: Uuid| timeline == self.id || !is_known(timeline);
+        let is_relevant = |timeline: Uuid| timeline == self.id || !self.head.knows(timeline);
         let doubt = self.damaged_heads.iter().find(|(timeline, _)| is_relevant(*timeline));
         let doubt = doubt.map(|(_, damage)| damage.clone());
         if self.ranges.is_empty() {

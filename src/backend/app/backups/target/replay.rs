@@ -142,7 +142,7 @@ impl Replayer {
         let mut verified = Verified::default();
         let mut goal = Goal::Newest;
         for full in all.into_iter().rev() {
-            match catch_damage(self.replay_from(full, goal, None))? {
+            match catch_damage(self.replay_decryptable(full, goal, None))? {
                 Ok(replayed) => {
                     verified.full_backups += 1;
                     verified.changes += replayed.changes;

@@ -1,15 +1,16 @@
 //! Finds out on every node whether a restore would work. A writer's success does not tell: the settings of the nodes may
 //! differ, and a bucket may accept objects that it does not return.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use conclave_cluster::{ClusterId, LogTime, NodeId};
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
+use tokio::sync::OnceCell;
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::catalog::has_ended_by;
 use super::{Catalog, FullBackup, Goal, History, Storage, Target, TargetStatus};
@@ -68,25 +69,32 @@ impl RestoreChecks {
 
 /// The background job.
 pub(super) struct RestoreChecker {
-    pub(super) app: Arc<App>,
-    pub(super) settings: Option<BackupTarget>,
-    pub(super) data_dir: PathBuf,
+    app: Arc<App>,
+    settings: Option<BackupTarget>,
+    data_dir: PathBuf,
+    /// The same for all checks, because it limits the threads that a hung mount can hold.
+    storage: OnceCell<Storage>,
 }
 
 impl RestoreChecker {
+    pub(super) fn new(app: Arc<App>, settings: Option<BackupTarget>, data_dir: &Path) -> Self {
+        Self { app, settings, data_dir: data_dir.to_owned(), storage: OnceCell::new() }
+    }
+
     pub(super) async fn run(self) {
         tokio::join!(self.repeat_own_check(), self.collect_failures());
     }
 
     async fn repeat_own_check(&self) {
         let mut due = Instant::now();
-        let mut checked: Option<(String, Option<FullBackup>)> = None;
+        let mut checked: Option<(String, Option<FullBackup>, usize)> = None;
         loop {
             sleep(POLL_INTERVAL).await;
             let Some(status) = self.app.backup_target_status().filter(|it| it.stored.is_some()) else {
                 continue;
             };
-            let subject = Some((status.target.clone(), status.last_full_backup.clone()));
+            let key_count = self.app.keyring.sealer().key_ids().count();
+            let subject = Some((status.target.clone(), status.last_full_backup.clone(), key_count));
             if subject == checked && Instant::now() < due {
                 continue;
             }
@@ -121,14 +129,10 @@ impl RestoreChecker {
                 leader.target
             ));
         };
-        let storage = match Storage::open(&settings, self.app.settings.outbound_proxy.as_ref()) {
-            Ok(storage) => storage,
-            Err(error) => return Verdict::Failed(error.to_string()),
+        let storage = match self.storage.get_or_try_init(|| self.open_storage(settings)).await {
+            Ok(storage) => storage.clone(),
+            Err(problem) => return Verdict::Failed(problem),
         };
-        let data_dir = self.data_dir.clone();
-        if let Ok(Err(problem)) = spawn_blocking(move || settings.check_outside(&data_dir)).await {
-            return Verdict::Failed(problem);
-        }
 
         let location = storage.to_string();
         let target = Target::new(storage, Arc::clone(&self.app.keyring));
@@ -140,6 +144,19 @@ impl RestoreChecker {
                 leader.target
             )),
         }
+    }
+
+    async fn open_storage(&self, settings: BackupTarget) -> Result<Storage, String> {
+        let storage = Storage::open(&settings, self.app.settings.outbound_proxy.as_ref())
+            .map_err(|error| error.to_string())?;
+        let data_dir = self.data_dir.clone();
+        let checking = spawn_blocking(move || settings.check_outside(&data_dir));
+
+        // The reads of the check report a hung mount.
+        if let Ok(Ok(result)) = timeout(RETRY_INTERVAL, checking).await {
+            result?;
+        }
+        Ok(storage)
     }
 
     /// So that `doctor` on any node shows what a change of the leader would bring.

@@ -23,7 +23,7 @@ use crate::app::console::cluster::SavedBackup;
 use crate::clock::rfc3339;
 use crate::config::BackupTarget;
 use crate::domain::audit::{Observation, Trail};
-use crate::domain::{AccountId, Actor, Lifetime, Origin, Timestamp, restore, test_copy};
+use crate::domain::{AccountId, Actor, Lifetime, Origin, Timestamp, level, restore, test_copy};
 
 /// The memory for changes that are not stored yet. More of them cause a gap.
 pub const JOURNAL_BYTES: usize = 64 << 20;
@@ -40,11 +40,7 @@ impl ContinuousBackup {
     pub fn start(app: &Arc<App>, settings: Option<BackupTarget>, data_dir: &Path) -> Self {
         let (is_stopping, signal) = watch::channel(false);
         let mut task = JoinSet::new();
-        let checker = RestoreChecker {
-            app: Arc::clone(app),
-            settings: settings.clone(),
-            data_dir: data_dir.to_owned(),
-        };
+        let checker = RestoreChecker::new(Arc::clone(app), settings.clone(), data_dir);
         task.spawn(checker.run());
 
         if let Some(settings) = settings {
@@ -177,6 +173,9 @@ impl Uploader {
         tenure.writer.store_log(now).await?;
         let has_outcome = tenure.apply_outcome(&self.app, &self.settings);
         tenure.writer.store_head().await?;
+        if !self.app.level().is_ok_and(|reached| reached >= level::NUMBERED_HEADS) {
+            tenure.writer.replace_first_head().await?;
+        }
         tenure.previous_head = Some(tenure.writer.head.clone());
         tenure.report(&self.app, &self.settings, &target);
 

@@ -22,6 +22,8 @@ pub(super) struct Writer {
     pub(super) origin: HistoryOrigin,
     /// Until it is stored.
     first_head: Option<Bytes>,
+    /// The segment with which a reader of the first head continues.
+    after_first_head: u64,
     /// Each attempt has its own number, because a failed one may still arrive.
     pub(super) heads_begun: u64,
     /// The `complete_at` of the stored head; `None` if more than that has changed since.
@@ -107,6 +109,7 @@ impl Writer {
             head,
             origin: heads.origin,
             first_head: Some(first_head),
+            after_first_head: 0,
             heads_begun: 0,
             stored_at: None,
             pending: None,
@@ -166,6 +169,26 @@ impl Writer {
         self.counters.bytes += length;
         self.stored_at = Some(complete_at);
         self.newly_stored = Some(numbered.head);
+        Ok(())
+    }
+
+    /// A leader of release 0.6.0 reads one segment after the other from the first head on, and takes a deleted one for the end.
+    /// So that head must not fall far behind, or behind the retention.
+    pub(super) async fn replace_first_head(&mut self) -> Result<(), TargetError> {
+        let Span { timeline, next_segment, .. } = self.head.current;
+        let first_kept =
+            self.head.spans().find(|span| span.timeline == timeline).map_or(0, |span| span.first_segment);
+        if self.after_first_head >= first_kept.max(next_segment.saturating_sub(MAX_SEGMENTS_TO_FOLLOW)) {
+            return Ok(());
+        }
+
+        let name = first_head_name(self.head.cluster, timeline);
+        let bytes = format::seal(&name, &self.head, &*self.target.keys)?;
+        match self.target.storage.put(&name, bytes).await {
+            Err(error) if error.is_transient() => return Err(error.into()),
+            // That release cannot use a bucket that forbids this.
+            Ok(()) | Err(_) => self.after_first_head = next_segment,
+        }
         Ok(())
     }
 
@@ -245,3 +268,4 @@ fn restores_account(change: &Change) -> bool {
 
 const SEGMENT_BYTES: usize = if cfg!(test) { 1 << 10 } else { 4 << 20 };
 const HEARTBEAT_MS: u64 = 60_000;
+const MAX_SEGMENTS_TO_FOLLOW: u64 = 20;

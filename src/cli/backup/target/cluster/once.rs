@@ -2,6 +2,9 @@
 //!
 //! It succeeds only when the data directory belongs to a member, so the start that follows never founds an empty cluster.
 //!
+//! # Why it waits for empty nodes
+//! A silent node may still have its data. As for a new cluster, `bootstrap_expect` nodes must say that they have none.
+//!
 //! # Why a restore can be interrupted at any point
 //! The marker in the target cannot be withdrawn, so it is written after the data. A file in the data directory says that the
 //! marker is still due, and the node does not start before it is stored.
@@ -9,11 +12,13 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use conclave_cluster::offline::{self, SCRATCH_PREFIX};
 use conclave_cluster::pki::Authority;
 use conclave_cluster::{Clock, ClusterId, DataFolder, SystemClock};
 use serde_json::json;
+use tokio::time::{Instant, sleep};
 
 use super::super::open_storage;
 use crate::app::backups::storage::Storage;
@@ -22,7 +27,7 @@ use crate::backup::RestoreArgs;
 use crate::clock::rfc3339;
 use crate::config::{Config, Discovery};
 use crate::terminal::note;
-use crate::{BadInput, Failure};
+use crate::{BadInput, Failure, say};
 
 /// The directory of the markers in a target.
 const MARKERS: &str = "restores";
@@ -56,12 +61,12 @@ pub(super) async fn run(config: &Config, args: &RestoreArgs, name: &str, on: &st
         restore.store_marker(owner.cluster).await?;
         restore.set_pending(false)?;
     }
-    println!(
+    say(&format!(
         "{} is node {} of cluster {}: nothing is left to restore",
         data.display(),
         owner.node,
         owner.cluster
-    );
+    ));
     Ok(())
 }
 
@@ -72,11 +77,28 @@ impl NamedRestore<'_> {
         if self.config.advertise_address != on {
             return Ok(Some(format!("only the node {on} runs the restore {name}: see its log")));
         }
-        if !self.survey().await?.is_vacant() {
-            return Ok(Some(format!(
-                "other nodes still run, so nothing is restored. To replace their data, stop all nodes, empty their data \
-                 directories, and start them again. Choose a new name if the restore {name} has run before"
-            )));
+
+        let mut said: Option<Instant> = None;
+        loop {
+            let survey = self.survey().await?;
+            if !survey.is_vacant() {
+                return Ok(Some(format!(
+                    "other nodes still run, so nothing is restored. To replace their data, stop all nodes, delete their \
+                     data but no key file, and start them again. Choose a new name if the restore {name} has run before"
+                )));
+            }
+
+            let missing = self.discovery.expect.saturating_sub(survey.count_empty() + 1);
+            if missing == 0 {
+                break;
+            }
+            if said.is_none_or(|last| last.elapsed() >= Duration::from_secs(5)) {
+                said = Some(Instant::now());
+                note(&format!(
+                    "Waiting for {missing} more of the other nodes to report that they have no data"
+                ));
+            }
+            sleep(Duration::from_millis(300)).await;
         }
 
         let has_run = self.has_marker(&self.storage()?).await?;
@@ -97,7 +119,10 @@ impl NamedRestore<'_> {
         };
 
         self.set_pending(false)?;
-        nodes::join_discovered(self.config, self.discovery, &self.authority()?, &SystemClock, report).await?;
+        let authority = self.authority()?;
+        let listener = nodes::announce_empty(self.config.peer_listen, &authority).await?;
+        nodes::join_discovered(self.config, self.discovery, &authority, &SystemClock, report).await?;
+        listener.close().await;
         Ok(nodes::forget(&self.config.data_dir)?)
     }
 
@@ -109,11 +134,12 @@ impl NamedRestore<'_> {
     /// Nodes with old data may have started while the restore ran.
     async fn check_no_rival(&self, own: ClusterId) -> Result<(), Failure> {
         let survey = self.survey().await?;
-        let Some(rival) = survey.clusters.iter().find(|cluster| cluster.id != own) else { return Ok(()) };
+        let rivals = survey.clusters.iter().filter(|cluster| cluster.id != own).map(ToString::to_string);
+        let Some(rival) = rivals.chain(survey.obstacles.iter().cloned()).next() else { return Ok(()) };
 
         Err(format!(
-            "the restored cluster must not start beside {rival}. Stop those nodes and empty their data directories, or \
-             empty that of this node to join them"
+            "the restored cluster must not start beside other nodes ({rival}). Stop them and delete their data, or delete \
+             that of this node to join them. Keep the key file"
         )
         .into())
     }

@@ -145,6 +145,8 @@ async fn an_old_key_stops_before_a_secret_that_a_follower_has_encrypted_with_the
     let cause = replayed.loss.unwrap().damage.unwrap().cause;
     assert_eq!(replayed.state.point(), last_good);
     assert!(matches!(cause, DamageCause::SecretWithWrongKey(_)), "{cause}");
+    let verified = source.target.verify(&source.history().await, Arc::new(|_| {})).await.unwrap();
+    assert_eq!(verified.damage[0].cause, cause);
 }
 
 #[tokio::test]
@@ -280,4 +282,40 @@ async fn each_leader_passes_the_origin_on() {
     writer = source.elect().await;
     source.write_segments(&mut writer, 1).await;
     assert_eq!(source.history().await.origin, origin);
+}
+
+#[tokio::test]
+async fn release_0_6_reaches_the_end_from_the_first_head_in_a_few_steps() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut source, mut writer) = Source::start(directory.path()).await;
+    let timeline = writer.head.current.timeline;
+
+    for step in 1..=30 {
+        source.write_segments(&mut writer, 1).await;
+        if step > 25 {
+            source.save_full(&mut writer).await;
+        }
+        writer.replace_first_head().await.unwrap();
+
+        let first: Head = source.target.read(first_head_name(CLUSTER, timeline)).await.unwrap().unwrap();
+        let mut numbers = first.current.next_segment..writer.head.current.next_segment;
+        assert!(numbers.clone().count() <= 20);
+        assert!(numbers.all(|number| source.root.join(segment_name(CLUSTER, timeline, number)).exists()));
+    }
+}
+
+#[tokio::test]
+async fn only_an_unknown_unreadable_timeline_makes_a_writer_or_a_rewind_wait() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut source, first) = Source::start(directory.path()).await;
+    let mut writer = source.elect().await;
+    source.write_segments(&mut writer, 1).await;
+    let error = source.target.storage.get(&CLUSTER.to_string()).await.unwrap_err();
+    let damage = Damage { object: String::new(), cause: DamageCause::Unreadable(error) };
+
+    for (timeline, is_settled) in [(first.head.current.timeline, true), (Uuid::from_u128(7), false)] {
+        let mut heads = source.target.read_heads(CLUSTER).await.unwrap();
+        heads.damaged.push((timeline, damage.clone()));
+        assert_eq!(heads.check_settled().is_ok(), is_settled);
+    }
 }
