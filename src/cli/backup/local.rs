@@ -15,7 +15,6 @@ use conclave_cluster::{Blobs, Clock, ClusterId, Identity, LogTime, Member, Syste
 use serde_json::{Value, json};
 
 use super::{Report, describe_left_to_do, records_in, test_copy};
-use crate::{Failure, say};
 use crate::app::backups::foreign_secret::ForeignSecret;
 use crate::app::{self, KeyRing};
 use crate::auth::key_file::KeySource;
@@ -25,6 +24,7 @@ use crate::domain::audit::{Block, Trail};
 use crate::domain::restore::{self, Dropped, MovedTrail, Pending, Renewal};
 use crate::domain::{AccountId, Label, Read, Rejection, Timestamp, level};
 use crate::replica::Rules;
+use crate::{Failure, say};
 
 /// Why a backup cannot be restored as a cluster.
 #[derive(Debug, thiserror::Error)]

@@ -132,8 +132,7 @@ class Buckets(Scenario):
     def test_the_server_encrypts_with_the_named_key(self):
         self.start_cluster(1, backup_s3_kms_key_id=buckets.KMS_KEY)
         for name in self.bucket.list_names(self.prefix):
-            headers = {key.lower(): value for key, value in self.bucket.send("GET", name).headers.items()}
-            self.assertEqual(headers["x-amz-server-side-encryption"], "aws:kms", name)
+            self.assertEqual(self.bucket.send("GET", name).headers["x-amz-server-side-encryption"], "aws:kms", name)
         self.expect_all_restored(self.start_load())
 
     def test_the_bucket_can_be_part_of_the_host_name(self):

@@ -67,7 +67,8 @@ def send(base_url: str, request: Request) -> Response:
         content = response.read()
 
     is_json = content and "json" in response.headers.get_content_type()
-    headers = {name: response.headers[name] for name in ("location", "set-cookie") if name in response.headers}
+    kept = ("location", "set-cookie", "x-amz-server-side-encryption")
+    headers = {name: response.headers[name] for name in kept if name in response.headers}
     return Response(response.status, json.loads(content) if is_json else content, headers)
 
 

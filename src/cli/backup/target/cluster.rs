@@ -10,13 +10,13 @@ use serde_json::json;
 use super::OpenTarget;
 use super::point::RestorePoint;
 use super::scratch::Scratch;
-use crate::{Failure, say};
 use crate::app::backups::target::History;
 use crate::backup::account::DRY_RUN;
 use crate::backup::local::{self, RowSource, Unusable};
 use crate::backup::{RestoreArgs, off_runtime};
 use crate::config::Config;
 use crate::terminal::note;
+use crate::{Failure, say};
 
 pub(super) async fn restore(config: Config, args: &RestoreArgs) -> Result<(), Failure> {
     match args.once.as_deref().zip(args.on.as_deref()) {

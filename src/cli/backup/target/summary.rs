@@ -7,13 +7,13 @@ use conclave_cluster::ClusterId;
 use conclave_cluster::state::Point;
 use serde_json::{Value, json};
 
-use crate::{Failure, say};
 use crate::backup::RestoreArgs;
 use crate::backup::account::{Changes, DELETES_NEWER};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::AccountId;
 use crate::domain::restore::Rewound;
 use crate::terminal::{Prompt, note};
+use crate::{Failure, say};
 
 pub(super) struct Summary {
     pub(super) target: String,

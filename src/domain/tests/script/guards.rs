@@ -240,27 +240,25 @@ fn an_app_password_ends_30_days_after_the_sign_in_at_an_exclusive_provider() {
 }
 
 #[test]
-fn each_changed_membership_gets_an_audit_record_up_to_a_limit() {
-    for (changes, records) in [(MAX_MEMBER_CHANGES, MAX_MEMBER_CHANGES), (MAX_MEMBER_CHANGES + 1, 0)] {
-        let mut runner = Runner::start("");
-        let root = runner.labels.principal("root");
-        let count =
-            |runner: &Runner| audit::head(&runner.rows, runner.account, Trail::Acts).unwrap().sequence;
-        let before = count(&runner);
+fn each_new_membership_gets_an_audit_record_however_many_there_are() {
+    let changes = MAX_MEMBER_CHANGES + 1;
+    let mut runner = Runner::start("");
+    let root = runner.labels.principal("root");
+    let count = |runner: &Runner| audit::head(&runner.rows, runner.account, Trail::Acts).unwrap().sequence;
+    let before = count(&runner);
 
-        let written = runner.call("root", |context| {
-            guard::run(context, &Grantor::of_caller(context), |context| {
-                let since = membership::Membership { since: context.at };
-                (0..changes).try_for_each(|number| {
-                    let key = membership::key(&root, &RoleName::parse(&format!("r{number}")).unwrap());
-                    tables::MEMBERSHIP.put(context.rows, context.account, &key, &since)
-                })
+    let written = runner.call("root", |context| {
+        guard::run(context, &Grantor::of_caller(context), |context| {
+            let since = membership::Membership { since: context.at };
+            (0..changes).try_for_each(|number| {
+                let key = membership::key(&root, &RoleName::parse(&format!("r{number}")).unwrap());
+                tables::MEMBERSHIP.put(context.rows, context.account, &key, &since)
             })
-        });
+        })
+    });
 
-        assert_eq!(written, Ok(()));
-        assert_eq!(count(&runner) - before, records as u64);
-    }
+    assert_eq!(written, Ok(()));
+    assert_eq!(count(&runner) - before, changes as u64);
 }
 
 #[test]

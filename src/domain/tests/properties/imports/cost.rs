@@ -54,6 +54,7 @@ fn count_step(users: usize) -> usize {
 #[test]
 fn a_new_user_takes_few_accesses() {
     let each = (count_step(20) - count_step(10)) / 10;
-    // 16 of them are writes, and 7 decide whether the logins may link an account in an application.
-    assert!(each <= 66, "{each}");
+    // 35 of them give the role and the groups their audit records, and 7 decide whether the logins may link an account in an
+    // application.
+    assert!(each <= 101, "{each}");
 }
