@@ -40,9 +40,7 @@ CLUSTER_ONLY = {"conclave_member_round_trip_seconds", "conclave_raft_zone_tolera
 # Only a cluster with a backup target has these.
 TARGET_ONLY = {"conclave_backup_unstored_age_seconds", "conclave_backup_target_failing", "conclave_backup_target_bytes_total",
                "conclave_backup_target_failures_total", "conclave_backup_target_gaps_total", "conclave_backup_restorable"}
-# The suite's node may be one of `conclave dev`, which needs no copy of its key.
-PRODUCTION_ONLY = {"conclave_key_copy_confirmed"}
-METRICS = LATER | CLUSTER_ONLY | TARGET_ONLY | PRODUCTION_ONLY | {
+METRICS = LATER | CLUSTER_ONLY | TARGET_ONLY | {
     name + suffix for name, kind in re.findall(r"^# TYPE (\S+) (\S+)$", TEXT, re.M) for suffix in SUFFIXES[kind]
 }
 LABELS = {}

@@ -36,7 +36,7 @@ tests:
       # This node has no news from the leader.
       - {series: 'conclave_backup_unstored_age_seconds{job="conclave", instance="b"}', values: '0+15x300'}
       - {series: 'conclave_backup_target_failing{job="conclave", instance="a"}', values: '0x300'}
-      - {series: 'conclave_backup_restorable{job="conclave", instance="a"}', values: '1x230 0x69'}
+      - {series: 'conclave_backup_restorable{job="conclave", instance="a"}', values: '1x100 0x20 1x178'}
       - {series: 'conclave_key_copy_confirmed{job="conclave", instance="a"}', values: '1x300'}
       - {series: 'conclave_backup_target_gaps_total{job="conclave", instance="a"}', values: '1x300'}
       - {series: 'conclave_hash_pool_refused_total{job="conclave", instance="a"}', values: '7x300'}
