@@ -135,12 +135,6 @@ pub(super) async fn run(config: &Config, command: &KeysCommand) -> Result<(), Fa
 pub(super) const CONFIRM_COPY: &str =
     "copy the keys to a safe place away from the nodes and the backups, and run `conclave keys confirm COPY`";
 
-/// Whether the node says that the key that encrypts has no confirmed copy.
-pub(super) async fn lacks_copy(config: &Config) -> bool {
-    let keys = operator::ask(config, "GET", PATH).await.and_then(|answer| read::<Keys>(&answer));
-    keys.is_ok_and(|keys| keys.keys.first().is_some_and(|key| key.copy_confirmed == Some(false)))
-}
-
 async fn status(config: &Config, json: bool) -> Result<(), Failure> {
     let answer = operator::ask(config, "GET", PATH).await?;
     if json {

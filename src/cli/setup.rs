@@ -4,7 +4,7 @@ use clap::Args;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{Failure, PlaceArgs, keys, operator, say, secret_input, terminal};
+use super::{Failure, PlaceArgs, operator, say, secret_input};
 use crate::config::Config;
 use crate::secret::Secret;
 
@@ -50,22 +50,9 @@ struct Completed {
 const OFFER: &str = "/v1/cluster/setup";
 
 pub(super) async fn run(config: &Config, args: &SetupArgs) -> Result<(), Failure> {
-    match &args.organization {
-        Some(name) => set_up(config, name, args).await?,
-        None => print_link(config, args).await?,
+    if let Some(name) = &args.organization {
+        return set_up(config, name, args).await;
     }
-
-    // On standard error, because scripts read the link from the output.
-    if !args.json && keys::lacks_copy(config).await {
-        terminal::note(&format!(
-            "Without the encryption key, no backup can be restored: {}.",
-            keys::CONFIRM_COPY
-        ));
-    }
-    Ok(())
-}
-
-async fn print_link(config: &Config, args: &SetupArgs) -> Result<(), Failure> {
     let response = operator::send(config, "POST", OFFER, None).await?;
     if args.json {
         say(response.trim_end());
