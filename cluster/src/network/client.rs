@@ -189,7 +189,10 @@ impl Link {
             Welcome::Refused { reason } => Err(io::Error::other(format!("refused: {reason}"))),
             // The answer of one peer is enough: the peer is a member, and knows the refusal from the replicated state.
             Welcome::Fenced { reason } => {
-                self.tls.fence.told(&reason);
+                // The node may have replaced its certificate during the handshake, just before the old one was revoked.
+                if ends.facts.serial == self.tls.ends().facts.serial {
+                    self.tls.fence.told(&reason);
+                }
                 Err(io::Error::other(format!("rejected permanently: {reason}")))
             }
         }
