@@ -12,6 +12,7 @@ mod entries;
 mod field;
 mod groups;
 mod health;
+mod password;
 mod server;
 mod sign_in;
 mod sync;

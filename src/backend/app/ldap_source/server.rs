@@ -11,7 +11,6 @@ use super::entries::{Person, Unusable, subject_of, with_subject};
 use super::{Error, Fault, Step};
 use crate::app::App;
 use crate::app::outbound::Reservation;
-use crate::auth::password::Password;
 use crate::domain::directory::ExternalName;
 use crate::domain::directory::ldap::{Ldap, LdapUrl};
 use crate::domain::federation::Provider;
@@ -24,15 +23,6 @@ pub(super) struct Server<'s> {
     pub(super) ldap: &'s Ldap,
     url: &'s LdapUrl,
     connection: Connection,
-}
-
-/// What the server says about a user's password.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Bound {
-    Right,
-    Wrong,
-    /// It is right, but must be changed first.
-    Expired,
 }
 
 /// The time for connection, TLS and bind, if there is another URL to try.
@@ -203,45 +193,20 @@ impl<'s> Server<'s> {
         self.connection.search(search, visit).await.map_err(|fault| self.failed(&fault))
     }
 
-    /// Binds as a person, on a connection of its own: this one must keep its rights.
-    pub(super) async fn check_password(&mut self, dn: &str, password: &Password) -> Result<Bound, Fault> {
-        // The server has never seen the normalized form.
-        let typed = password.as_typed().unwrap_or_else(|| password.clone());
-        // An empty password is an anonymous bind, which succeeds. Some servers end a password at its first zero byte.
-        if dn.is_empty() || typed.expose().is_empty() || typed.expose().contains('\0') {
-            return Ok(Bound::Wrong);
-        }
-        let mut own = self.open_connection().await?;
-        let result = own.bind(dn, typed.expose().as_bytes()).await.map_err(|fault| self.failed(&fault))?;
-        own.close().await;
-        // Active Directory: "password expired" and "must change password".
-        let is_expired = ["data 532", "data 773"].iter().any(|code| result.message.contains(code));
-        match result.code {
-            ResultCode::SUCCESS => Ok(Bound::Right),
-            ResultCode::INVALID_CREDENTIALS if is_expired => Ok(Bound::Expired),
-            // With the last three, servers report entries that are locked or have no password.
-            ResultCode::INVALID_CREDENTIALS
-            | ResultCode::INAPPROPRIATE_AUTHENTICATION
-            | ResultCode::CONSTRAINT_VIOLATION
-            | ResultCode::UNWILLING_TO_PERFORM => Ok(Bound::Wrong),
-            _ => Err(self.failed(&Step::Bind.fault(format!("for a user, {}", describe(&result))))),
-        }
-    }
-
     /// Returns the memory for the entries that were read.
     pub(super) async fn close(self) -> Reservation {
         self.connection.close().await
     }
 
     /// Another connection to the same server, without a bind.
-    async fn open_connection(&mut self) -> Result<Connection, Fault> {
+    pub(super) async fn open_connection(&mut self) -> Result<Connection, Fault> {
         let (to, limits) = ((self.account, self.url), self.connection.limits);
         let opened = Connection::open(&self.app.outbound, to, &self.ldap.ca_certificates, limits).await;
         opened.map_err(|fault| self.failed(&fault))
     }
 
     /// A replica can accept connections and still serve nothing, so the next request begins with another.
-    fn failed(&self, fault: &Fault) -> Fault {
+    pub(super) fn failed(&self, fault: &Fault) -> Fault {
         self.app.ldap_sources.pass_over(self.provider, &self.ldap.urls, self.url);
         at(self.url, fault)
     }

@@ -1,13 +1,14 @@
-//! All tables with their tags. A tag must never be reused for another table.
+//! The tables of accounts with their tags. A tag must never be reused for another table.
 //!
 //! A new table of accounts has one row type, and takes the next number from `0x100`.
 
 mod checks;
+mod global;
+
+pub(crate) use global::*;
 
 use super::void::Void;
-use super::{
-    GlobalTable, JoinToken, Kind, Node, NodeAuthority, RestoreRule, Table, TableTag, from_bytes, tag,
-};
+use super::{Kind, RestoreRule, Table, TableTag, from_bytes, tag};
 use crate::access_policy::report::LastSeen;
 use crate::access_policy::sessions::{SessionTerms, SignInTerms};
 use crate::access_policy::{Network, PolicyRow};
@@ -21,7 +22,6 @@ use crate::alert::state::AlertRow;
 use crate::audit::retention::RetentionChange;
 use crate::audit::{AuditHead, AuditRecord, Released};
 use crate::binding::Validity;
-use crate::cluster::{ClusterSecrets, SetupOffer};
 use crate::configuration::{Ownership, WrongGuess};
 use crate::credential::LastingRevocation;
 use crate::credential::machine::MachineAuthors;
@@ -33,7 +33,8 @@ use crate::delegation::Manages;
 use crate::directory::Directory;
 use crate::directory::activity::Activity;
 use crate::directory::groups::ManagedGroup;
-use crate::directory::ldap::sync::SyncRun;
+use crate::directory::ldap::LdapOptions;
+use crate::directory::ldap::sync::{Losses, SyncRun};
 use crate::directory::leavers::Leaver;
 use crate::directory::users::ManagedUser;
 use crate::effective::Granted;
@@ -50,21 +51,20 @@ use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
 use crate::ldap::posix::Numbering;
-use crate::lease::Roster;
 use crate::lease::exemptions::{self, Exemption};
 #[cfg(test)]
 use crate::level::WIDE_TAGS;
 use crate::level::{
     ACCESS_POLICIES, ACCESS_REQUESTS, ACCESS_REVIEWS, ADDRESS_RULES, ADDRESSES, ALERTS, ATTRIBUTES,
     AUDIT_CHANGES, BINDINGS, CLAIMED_GRANTS, CLIENT_OPTIONS, CLIENT_PROFILES, CLIENT_SESSIONS, CONFIGURATION,
-    CONSOLE, CONTACT_URLS, CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, DIRECTORY_IMPORTS, EARLIER_DEFAULTS,
-    EMAIL_OPTIONS, END_DATES, EVIDENCE, FACTORS, FEDERATION, FIRST, GROUPS, GUARDS, HIDDEN_PROVIDERS,
-    HISTORY, HOSTED_FLOWS, IMPORT_DETAILS, IMPORT_REVOCATIONS, IMPORTED_END_DATES, IMPORTED_NAME_IDS,
-    IMPORTS, INDEPENDENCE, INVITATION_END_DATES, INVITATION_PROFILES, KEPT_END_DATES, KEYCLOAK_MAPPERS,
-    LARGE_LOGOS, LASTING_USES, LDAP, LDAP_SOURCES, MAILS, OFFBOARDING, ONBOARDING, OPENID, OPERATOR_GRANTORS,
-    PARALLEL_REFRESHES, PROVISIONING, PURGES, REALM_ISSUERS, REQUESTED_CLAIMS, RESOURCE_GUARDS, RESOURCES,
-    RETENTION_DELAY, SAML, SIEM_EVENTS, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, STRICT_MFA, TOMBSTONES,
-    WEBHOOK_HEADERS, WORKLOADS,
+    CONSOLE, CONTACT_URLS, CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, DIRECTORY_IMPORTS,
+    DOMAIN_CONTROLLERS, EARLIER_DEFAULTS, EMAIL_OPTIONS, END_DATES, EVIDENCE, FACTORS, FEDERATION, FIRST,
+    GROUPS, GUARDS, HIDDEN_PROVIDERS, HISTORY, HOSTED_FLOWS, IMPORT_DETAILS, IMPORT_REVOCATIONS,
+    IMPORTED_END_DATES, IMPORTED_NAME_IDS, IMPORTS, INDEPENDENCE, INVITATION_END_DATES, INVITATION_PROFILES,
+    KEPT_END_DATES, KEYCLOAK_MAPPERS, LARGE_LOGOS, LASTING_USES, LDAP, LDAP_SOURCES, MAILS, OFFBOARDING,
+    ONBOARDING, OPENID, OPERATOR_GRANTORS, PARALLEL_REFRESHES, PROVISIONING, PURGES, REALM_ISSUERS,
+    REQUESTED_CLAIMS, RESOURCE_GUARDS, RESOURCES, RETENTION_DELAY, SAML, SIEM_EVENTS, SIGN_IN_DETAILS, SMS,
+    STATUS_LISTS, STEP_UP, STRICT_MFA, TOMBSTONES, WEBHOOK_HEADERS, WORKLOADS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -72,7 +72,6 @@ use crate::mail::first_password::DailyCount;
 use crate::mail::invitation::{self, Invitation};
 use crate::mail::link::IssuedLink;
 use crate::mail::outbox::Mail;
-use crate::mail::server::{MailServer, OAuthClient};
 use crate::mail::text::MailText;
 use crate::membership::Membership;
 use crate::offboarding::logins::ConfirmerLogin;
@@ -80,7 +79,6 @@ use crate::offboarding::notes::OffboardingNotes;
 use crate::offboarding::record::Offboarding;
 use crate::offboarding::remote_accounts::RemoteAccounts;
 use crate::offboarding::uses::Use;
-use crate::openid::Base;
 use crate::openid::access::Access;
 use crate::openid::api_access::{ApiAccess, ApiSession};
 use crate::openid::assertion::UsedAssertion;
@@ -107,13 +105,11 @@ use crate::openid::revocation;
 use crate::openid::secret::ClientSecret;
 use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
-use crate::operator::Rights;
 use crate::password_source::{AwaitedPassword, PasswordSource, SourceError};
 use crate::provisioning::{self, GroupLink, Provisioning, UserLink};
 use crate::purge;
 use crate::resource::Registered;
 use crate::restore::present::{Times, move_trails};
-use crate::restore::{Progress, Restore, RestorePart, Terms};
 use crate::role::Role;
 use crate::saml::application::Saml;
 use crate::saml::key::SamlKey;
@@ -125,23 +121,20 @@ use crate::session::{RefreshPointer, Session};
 use crate::settings::Settings;
 use crate::sign_in::SignInPolicy;
 use crate::sign_in::failures::FailedSignIns;
-use crate::sign_up::SignUp;
-use crate::slug::Slug;
 use crate::sms::code::SentCode;
 use crate::sms::quota::Usage;
 use crate::sms::{Gateway, GatewayError};
 use crate::status_list::{StatusEntry, StatusList};
 use crate::subject::Subject;
 use crate::subject_key::SubjectKey;
-use crate::tenant_token::{TenantToken, TenantTokenId, TokenUsage};
 use crate::user::attributes::Attributes;
 use crate::user::deleted_logins::{DeletedLogin, Keeping};
 use crate::user::deletion::Deletion;
 use crate::user::{Password, User};
 use crate::webhook::{DeadLetter, Header, OptionsRow, Webhook, WebhookState};
 use crate::{
-    AccountId, ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SessionId,
-    StatusListId, SubjectId, Timestamp, UserId,
+    ApiKeyId, Email, FactorId, GroupId, Label, Principal, SecretHash, ServiceId, SessionId, StatusListId,
+    SubjectId, Timestamp, UserId,
 };
 use crate::{IdentityId, ProviderUid};
 
@@ -333,6 +326,10 @@ tables! {
     LDAP_SYNC: SyncRun = 0xf0, since LDAP_SOURCES, restore OnlyCurrent, times dropped;
     /// By user id: the greatest version of the password that the LDAP server has reported.
     LDAP_PASSWORD_VERSION: u64 = 0xf1, since LDAP_SOURCES, restore KeepCurrent, times none;
+    /// By provider UID: only if they are not the defaults.
+    LDAP_OPTIONS: LdapOptions = 0x10e, since DOMAIN_CONTROLLERS, restore KeepCurrent, times none;
+    /// By provider UID. It belongs to the report in `LDAP_SYNC`.
+    LDAP_LOSSES: Losses = 0x10f, since DOMAIN_CONTROLLERS, restore OnlyCurrent, times dropped;
     /// By principal, then role.
     MEMBERSHIP: Membership = 0x40, since FIRST, restore FromBackup, times shift;
     /// By role, NUL, principal.
@@ -713,77 +710,3 @@ tables! {
 pub(crate) fn name_of(tag: TableTag) -> &'static str {
     OF_ACCOUNTS.iter().find(|table| table.tag == tag).map_or("no table", |table| table.name)
 }
-
-/// By folded email address of a root user.
-pub(crate) const ROOT_EMAIL: GlobalTable<AccountId> = GlobalTable::new(0x01);
-pub(crate) const CLUSTER_SECRETS: GlobalTable<ClusterSecrets> = GlobalTable::new(0x02);
-/// By the hash of the key that owns an account.
-pub(crate) const HOLDER_KEY: GlobalTable<AccountId> = GlobalTable::new(0x03);
-/// By the hash of the recovery secret.
-pub(crate) const HOLDER_RECOVERY: GlobalTable<AccountId> = GlobalTable::new(0x04);
-/// By the number of the node, big-endian.
-pub(crate) const NODE: GlobalTable<Node> = GlobalTable::new(0x05);
-/// By the id of the token.
-pub(crate) const JOIN_TOKEN: GlobalTable<JoinToken> = GlobalTable::new(0x06);
-pub(crate) const NODE_AUTHORITY: GlobalTable<NodeAuthority> = GlobalTable::new(0x07);
-pub(crate) const SETUP_OFFER: GlobalTable<SetupOffer> = GlobalTable::new(0x08);
-/// The public URL of the cluster, for applications and browsers.
-pub(crate) const OPENID_BASE: GlobalTable<Base> = GlobalTable::new(0x09);
-/// By account.
-pub(crate) const REALM_ISSUER: GlobalTable<Label> = GlobalTable::new(0xf2);
-/// By the path of a realm issuer.
-pub(crate) const REALM_PATH: GlobalTable<AccountId> = GlobalTable::new(0xf3);
-pub(crate) const MAIL_SERVER: GlobalTable<MailServer> = GlobalTable::new(0x0a);
-/// Only if the SMTP server requires OAuth.
-pub(crate) const MAIL_OAUTH: GlobalTable<OAuthClient> = GlobalTable::new(0xb5);
-/// By rank, then time (big endian), account and id: the time at which an email must be sent, expires or must be
-/// deleted. The value is the time from which the email need not be sent.
-pub(crate) const MAIL_DUE: GlobalTable<Timestamp> = GlobalTable::new(0x0b);
-/// By the id of a user of the account `default`.
-pub(crate) const OPERATOR: GlobalTable<Rights> = GlobalTable::new(0x0c);
-/// By kind of work, as one byte, then account: see [`crate::leader_work`].
-pub(crate) const LEADER_WORK: GlobalTable<()> = GlobalTable::new(0x0d);
-/// By account: a restore that has not finished.
-pub(crate) const RESTORE: GlobalTable<Restore> = GlobalTable::new(0x20);
-/// By account, then number (big endian).
-pub(crate) const RESTORE_PART: GlobalTable<RestorePart> = GlobalTable::new(0x21);
-/// By account: a restore in steps that has begun to change the account.
-pub(crate) const RESTORE_PROGRESS: GlobalTable<Progress> = GlobalTable::new(0x22);
-/// By account: only beside its [`RESTORE_PROGRESS`].
-pub(crate) const RESTORE_TERMS: GlobalTable<Terms> = GlobalTable::new(0x23);
-pub(crate) const SIGN_UP: GlobalTable<SignUp> = GlobalTable::new(0xb0);
-pub(crate) const MAIN_ACCOUNT: GlobalTable<AccountId> = GlobalTable::new(0xb1);
-/// By slug, current or former.
-pub(crate) const SLUG: GlobalTable<AccountId> = GlobalTable::new(0xb2);
-/// By account: its current slug.
-pub(crate) const ACCOUNT_SLUG: GlobalTable<Slug> = GlobalTable::new(0xb3);
-/// The cluster's level; see [`crate::level`].
-pub(crate) const LEVEL: GlobalTable<u32> = GlobalTable::new(0x0f);
-/// When the cluster reached the level that stores `APPLICATION_USE`.
-pub(crate) const USES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0x10);
-/// When the cluster reached the level that stores who has set a username.
-pub(crate) const NAMES_TRACKED_SINCE: GlobalTable<Timestamp> = GlobalTable::new(0xf4);
-/// See [`crate::compatibility::has_earlier_defaults`].
-pub(crate) const HAS_EARLIER_DEFAULTS: GlobalTable<()> = GlobalTable::new(0xf5);
-/// Only in a [test copy](crate::test_copy), at any feature level.
-pub(crate) const TEST_COPY: GlobalTable<()> = GlobalTable::new(0x6f);
-/// See [`crate::restore::inherit_issuer`].
-pub(crate) const INHERITED_ISSUER: GlobalTable<uuid::Uuid> = GlobalTable::new(0x6e);
-pub(crate) const LEASE_ROSTER: GlobalTable<Roster> = GlobalTable::new(0x11);
-/// Only while the roster has holders. Its revision is that of the latest command that waits for them.
-pub(crate) const LEASE_WAITING: GlobalTable<()> = GlobalTable::new(0x12);
-/// By the number of a node, big-endian: the last value of its setting `read_lease`.
-pub(crate) const LEASE_SETTING: GlobalTable<Option<u32>> = GlobalTable::new(0x13);
-/// By the ID of a key-encryption key, big-endian: see [`crate::key_copy`].
-pub(crate) const KEY_COPY: GlobalTable<()> = GlobalTable::new(0x14);
-/// By the hash of the secret; `None` once it is revoked.
-pub(crate) const TENANT_TOKEN: GlobalTable<Option<TenantToken>> = GlobalTable::new(0x1e);
-/// By token ID. It outlives the token, like the next two.
-pub(crate) const TOKEN_USAGE: GlobalTable<TokenUsage> = GlobalTable::new(0x1b);
-/// By token ID, then account.
-pub(crate) const TOKEN_ACCOUNT: GlobalTable<AccountId> = GlobalTable::new(0x1c);
-/// By account: the token that has created it.
-pub(crate) const ACCOUNT_TOKEN: GlobalTable<TenantTokenId> = GlobalTable::new(0x1d);
-
-/// The tables of the cluster whose writes do not wait for the holders of read leases.
-pub(crate) const EXEMPT_GLOBALS: [u8; 2] = [MAIL_DUE.tag, LEADER_WORK.tag];

@@ -7,10 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::provider::{self, Provider, ProviderRef};
 use super::{changes, enforcement};
 use crate::compatibility::UNROUTED_PROVIDER;
+use crate::directory::ldap::{self, LdapOptions};
 use crate::rows::tables;
 use crate::{AccountId, Context, Email, ProviderUid, Read, Rejection};
 
-/// A change of how the sign-in page leads to a provider, or of whom it binds. New variants go at the end.
+/// A change of a setting that has a row of its own. New variants go at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ProviderFlag {
     Hidden(bool),
@@ -19,6 +20,7 @@ pub enum ProviderFlag {
     /// This and the next: see [`super::Enforcement`].
     CoversDomains(bool),
     Exempt(Vec<Email>),
+    Ldap(Box<LdapOptions>),
 }
 
 /// The enabled providers that have a sign-in page, ordered by ID.
@@ -63,9 +65,25 @@ pub(super) fn set_flags(
             ProviderFlag::Exempt(emails) => {
                 enforcement::change(context, provider, |stored| stored.exempt.clone_from(emails))?
             }
+            ProviderFlag::Ldap(options) => set_ldap_options(context, provider, options)?,
         };
     }
     Ok(is_changed)
+}
+
+fn set_ldap_options(
+    context: &mut Context<'_>,
+    provider: &ProviderRef,
+    options: &LdapOptions,
+) -> Result<bool, Rejection> {
+    let provider = provider::existing(context.rows, context.account, provider)?;
+    if !ldap::options::set(context, &provider, options)? {
+        return Ok(false);
+    }
+
+    let updated_at = context.at;
+    changes::save(context, &Provider { updated_at, ..provider })?;
+    Ok(true)
 }
 
 fn set_routed(context: &mut Context<'_>, provider: &ProviderRef, routes: bool) -> Result<bool, Rejection> {

@@ -12,6 +12,7 @@ mod change;
 mod command;
 mod groups;
 pub(crate) mod migration;
+pub mod options;
 mod settings;
 pub(crate) mod sign_in;
 pub mod sync;
@@ -22,6 +23,7 @@ mod users;
 pub use change::{Change, Counts, MAX_CHANGES, MAX_MEMBERS, Outcome, Rehearsal, Skip};
 pub use command::LdapSourceCommand;
 pub use groups::{GroupEntry, find_group, linked_groups};
+pub use options::{LdapOptions, MappedAttribute};
 pub use settings::{Attribute, Ldap, LdapChanges, LdapUrl, MAX_URLS, Preset};
 pub use sign_in::LdapProof;
 pub(crate) use users::find_user_by_login;
@@ -105,6 +107,8 @@ pub(crate) fn provider_deleted(context: &mut Context<'_>, provider: ProviderUid)
 
     tables::DIRECTORY.delete(context.rows, context.account, key);
     tables::LDAP_SYNC.set(context.rows, context.account, key, None)?;
+    tables::LDAP_LOSSES.set(context.rows, context.account, key, None)?;
+    tables::LDAP_OPTIONS.set(context.rows, context.account, key, None)?;
     index::sweep(context)?;
     note_work(context)
 }

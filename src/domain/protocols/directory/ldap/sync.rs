@@ -6,7 +6,8 @@ use super::Counts;
 use crate::federation::Provider;
 use crate::rows::tables;
 use crate::{
-    AccountId, Context, Lifetime, ProviderUid, Read, Rejection, Reply, Resource, Timestamp, audit, level,
+    AccountId, Context, GroupId, Lifetime, ProviderUid, Read, Rejection, Reply, Resource, Timestamp, UserId,
+    audit, level,
 };
 
 /// The running or the last sync of a provider.
@@ -54,6 +55,17 @@ pub struct Report {
     pub error: Option<String>,
 }
 
+/// Who loses access by a sync, or would if it were confirmed or no dry run. Each list has the first [`MAX_NAMED`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Losses {
+    /// The active users whose entries are disabled.
+    pub disabled: Vec<UserId>,
+    /// The active users whose entries were not found.
+    pub missing: Vec<UserId>,
+    /// The groups that lose members, each with their number. The greatest loss comes first.
+    pub groups: Vec<(GroupId, u64)>,
+}
+
 /// How a sync has ended. New variants go at the end.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
@@ -67,6 +79,8 @@ pub enum State {
 
 /// The most skipped entries that a report names.
 pub const MAX_SKIPPED: usize = 100;
+/// The most users or groups in each list of [`Losses`].
+pub const MAX_NAMED: usize = 1_000;
 /// So many missing entries never hold a sync.
 pub const MAX_UNHELD: usize = 5;
 
@@ -137,6 +151,12 @@ pub fn find(
     provider: ProviderUid,
 ) -> Result<Option<SyncRun>, Rejection> {
     Ok(tables::LDAP_SYNC.get(rows, account, provider.uuid().as_bytes())?.map(|row| row.value))
+}
+
+/// Those of the last sync. They are empty while one runs. Users and groups may have been deleted since.
+pub fn losses(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> Result<Losses, Rejection> {
+    let row = tables::LDAP_LOSSES.get(rows, account, provider.uuid().as_bytes())?;
+    Ok(row.map(|row| row.value).unwrap_or_default())
 }
 
 /// Whether the last sync waits for a confirmation.
