@@ -2,8 +2,12 @@
 
 mod accounts;
 mod app_passwords;
+mod attributes;
+mod controllers;
+mod domains;
 mod hidden;
 mod imported;
+mod polls;
 mod server;
 mod settings;
 mod sign_in;
@@ -56,6 +60,7 @@ impl Corp {
             "id": "corp", "kind": "ldap", "name": "Corp", "urls": [format!("ldap://{}", self.server.plain)], "create": true,
             "preset": if self.server.is_active_directory { "active_directory" } else { "openldap" },
             "bind_dn": READER, "bind_password": READER_PASSWORD, "users_base": BASE, "groups_base": BASE,
+            "poll_seconds": 0,
         })
     }
 

@@ -24,6 +24,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>, read_lease: Option
     jobs.spawn(app().advance_reviews());
     jobs.spawn(app().sweep_directories());
     jobs.spawn(app().sync_ldap_sources());
+    jobs.spawn(app().poll_ldap_sources());
     jobs.spawn(app().keep_trails());
     jobs.spawn(app().keep_tidy());
     jobs.spawn(app().keep_imports());

@@ -19,7 +19,7 @@ pub(crate) use asserted::{UsedGrants, reveals_grants};
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
 pub(crate) use store::{
-    clear, clear_past, forget_expiry, index_all, inherit, keep_after_deletion, keep_out, note_work,
+    assign, clear, clear_past, forget_expiry, index_all, keep_after_deletion, keep_out, note_work,
 };
 
 use uuid::Uuid;

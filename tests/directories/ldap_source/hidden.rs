@@ -1,6 +1,6 @@
 //! Attributes that the service account may not read. Absent is not empty.
 
-use conclave_ldap::{Request, ResultCode};
+use conclave_ldap::{Request, ResultCode, Scope};
 use serde_json::{Value, json};
 use support::console::Visitor;
 
@@ -265,7 +265,9 @@ async fn a_user_who_is_moved_during_the_reading_keeps_all_groups() {
         corp.server.set_members("team", &[to]);
     };
 
-    let listing = corp.server.delay(|request| matches!(request, Request::Search(_)));
+    let listing = corp
+        .server
+        .delay(|request| matches!(request, Request::Search(search) if search.scope == Scope::Subtree));
     corp.call("POST", &format!("{PROVIDER}/sync")).await.is(202);
     let response = listing.await.unwrap();
     move_ann("ann", "moved");
@@ -284,7 +286,9 @@ async fn a_user_who_is_moved_during_the_reading_keeps_all_groups() {
 #[tokio::test]
 async fn a_user_who_is_on_no_page_is_not_missing() {
     let corp = synced(Corp::open_ldap(1).await).await;
-    let first_page = corp.server.delay(|request| matches!(request, Request::Search(_)));
+    let first_page = corp
+        .server
+        .delay(|request| matches!(request, Request::Search(search) if search.scope == Scope::Subtree));
     corp.call("POST", &format!("{PROVIDER}/sync")).await.is(202);
     let response = first_page.await.unwrap();
     // All later entries move up, one of them onto the page that has been sent.

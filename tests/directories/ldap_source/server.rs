@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use conclave_ldap::{
     Assertion, Attribute, Credentials, Dn, Entry, LdapResult, Message, Page, Request, Response, ResultCode,
-    Search, Test, message_length,
+    Scope, Search, Test, message_length,
 };
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -52,6 +52,14 @@ pub(crate) struct State {
     /// The DNs of the binds of users.
     pub(crate) binds: Vec<String>,
     delay: Option<Delay>,
+    /// The number of its last change.
+    usn: u64,
+    /// The `invocationId` of each server from which it has replicated, with that server's number then.
+    received: Vec<([u8; 16], u64)>,
+    pub(crate) netbios_name: Option<&'static str>,
+    /// The entries that all searches have returned.
+    pub(crate) sent_entries: usize,
+    pub(crate) reader_binds: usize,
 }
 
 /// The request whose response is to wait, and who gets the means to release it.
@@ -67,6 +75,10 @@ pub(crate) enum Fault {
     Huge,
     /// It accepts binds, and rejects searches.
     Busy,
+    /// It responds to searches for users as `Busy` does.
+    BusyForUsers,
+    /// Like Samba, it sends all results unless it is asked for a page.
+    NoSizeLimit,
 }
 
 impl Server {
@@ -141,6 +153,9 @@ impl Server {
         let class = if self.is_active_directory { "group" } else { "groupOfNames" };
         self.add(name, class, (name == "Domain Users").then_some(513));
         self.set_members(name, members);
+        if self.is_active_directory {
+            self.set(name, "sAMAccountName", &[name]);
+        }
     }
 
     /// The DNs are spelled otherwise than those of the entries.
@@ -151,10 +166,65 @@ impl Server {
 
     pub(crate) fn set(&self, name: &str, attribute: &str, values: &[&str]) {
         let mut state = self.state();
+        state.usn += 1;
+        let number = state.usn.to_string();
+        // Every change counts as recent, and they have their order.
+        let time =
+            format!("29900101{:02}{:02}{:02}Z", state.usn / 3_600, state.usn / 60 % 60, state.usn % 60);
+
         let entry = state.entries.iter_mut().find(|entry| entry.dn == dn(name)).unwrap();
-        entry.attributes.retain(|one| one.name != attribute);
-        let values = values.iter().map(|value| value.as_bytes().to_vec()).collect();
-        entry.attributes.push(Attribute { name: attribute.to_owned(), values });
+        let changes = [
+            (attribute, values),
+            ("uSNChanged", &[&number]),
+            ("whenChanged", &[&time]),
+            ("modifyTimestamp", &[&time]),
+        ];
+        for (attribute, values) in changes {
+            entry.attributes.retain(|one| one.name != attribute);
+            let values = values.iter().map(|value| value.as_bytes().to_vec()).collect();
+            entry.attributes.push(Attribute { name: attribute.to_owned(), values });
+        }
+    }
+
+    /// Replaces all entries by those of another server. Only Active Directory tells that it has done so.
+    pub(crate) fn replicate_from(&self, other: &Self) {
+        let (mut state, source) = (self.state(), other.state());
+        state.entries.clone_from(&source.entries);
+        state.usn = state.usn.max(source.usn) + 1;
+        state.received = vec![(other.invocation_id(), source.usn)];
+    }
+
+    fn invocation_id(&self) -> [u8; 16] {
+        u128::from(self.plain.port()).to_le_bytes()
+    }
+
+    /// What Active Directory says about itself.
+    fn describe_itself(&self, state: &State, search: &Search) -> Option<Entry> {
+        let text = |text: &str| text.as_bytes().to_vec();
+        let attributes = match search.base.as_str() {
+            "" => vec![
+                ("namingContexts", text(BASE)),
+                ("configurationNamingContext", text("cn=configuration")),
+                ("dsServiceName", text("cn=settings")),
+                ("highestCommittedUSN", text(&state.usn.to_string())),
+            ],
+            "cn=settings" => vec![("invocationId", self.invocation_id().to_vec())],
+            "CN=Partitions,cn=configuration" => {
+                vec![("nETBIOSName", text(state.netbios_name?)), ("nCName", text(BASE))]
+            }
+            BASE if search.scope == Scope::Base => {
+                let cursors = state
+                    .received
+                    .iter()
+                    .flat_map(|(id, usn)| [&id[..], &usn.to_le_bytes(), &[0; 8]].concat());
+                vec![("replUpToDateVector", 2_u128.to_le_bytes().into_iter().chain(cursors).collect())]
+            }
+            _ => return None,
+        };
+        let attributes = attributes
+            .into_iter()
+            .map(|(name, value)| Attribute { name: name.to_owned(), values: vec![value] });
+        self.is_active_directory.then(|| Entry { dn: search.base.clone(), attributes: attributes.collect() })
     }
 
     /// Hides an attribute of all entries whose name begins with `prefix`.
@@ -212,6 +282,7 @@ impl Server {
             } else if let Request::Bind(bind) = &operation {
                 let Credentials::Simple(password) = &bind.credentials else { return None };
                 let result = self.bind(&bind.dn, password.expose());
+                self.state().reader_binds += usize::from(bind.dn == READER);
                 is_reader = bind.dn == READER && result.code == ResultCode::SUCCESS;
                 Message::new(id, Response::Bind(result)).encode(&mut out);
             } else if let Request::Search(search) = &operation {
@@ -264,7 +335,13 @@ impl Server {
     }
 
     fn search(&self, id: u32, search: &Search, page: Option<Page>, out: &mut Vec<u8>) {
-        let (state, base) = (self.state(), search.base.parse::<Dn>().unwrap());
+        let (mut state, base) = (self.state(), search.base.parse::<Dn>().unwrap());
+        if let Some(entry) = self.describe_itself(&state, search).filter(|_| state.fault != Some(Fault::Busy))
+        {
+            Message::new(id, Response::Entry(entry)).encode(out);
+            return Message::new(id, Response::SearchDone(LdapResult::SUCCESS)).encode(out);
+        }
+
         let is_found = |entry: &&Entry| {
             let depth = entry.dn.parse::<Dn>().unwrap().below(&base).map(<[_]>::len);
             // To OpenLDAP, an assertion about a hidden attribute is undefined. To Active Directory, it is false.
@@ -278,7 +355,12 @@ impl Server {
         let found: Vec<&Entry> = state.entries.iter().filter(is_found).collect();
         let start =
             page.as_ref().and_then(|page| str::from_utf8(&page.cookie).unwrap().parse().ok()).unwrap_or(0);
-        let size = if page.is_some() { PAGE } else { search.size_limit as usize };
+        let is_limited = search.size_limit > 0 && state.fault != Some(Fault::NoSizeLimit);
+        let size = match &page {
+            Some(page) => PAGE.min(page.size as usize),
+            None if is_limited => search.size_limit as usize,
+            None => found.len(),
+        };
         for entry in found.iter().skip(start).take(size) {
             let shown = search.attributes.iter().filter(|name| state.shows(entry, name));
             let attributes = shown.filter_map(|name| self.attribute(entry, name)).collect();
@@ -286,10 +368,12 @@ impl Server {
         }
         Message::new(id, Response::Reference(vec!["ldap://elsewhere.invalid/dc=other".to_owned()]))
             .encode(out);
-        let has_more = start + size < found.len();
+        let has_more = size > 0 && start + size < found.len();
+        state.sent_entries += found.len().saturating_sub(start).min(size);
         let code = match state.fault {
-            _ if base.below(&BASE.parse().unwrap()).is_none() => ResultCode::NO_SUCH_OBJECT,
             Some(Fault::Busy) => ResultCode::BUSY,
+            _ if base.below(&BASE.parse().unwrap()).is_none() => ResultCode::NO_SUCH_OBJECT,
+            Some(Fault::BusyForUsers) if search.scope != Scope::Base => ResultCode::BUSY,
             Some(Fault::Cut(code)) if has_more => code,
             _ if has_more && page.is_none() => ResultCode::SIZE_LIMIT_EXCEEDED,
             _ => ResultCode::SUCCESS,
@@ -333,6 +417,15 @@ pub(crate) fn dn(name: &str) -> String {
 
 /// A filter with a wildcard matches everything, which no story expects.
 fn holds(entry: &Entry, Assertion { attribute, test }: &Assertion) -> bool {
+    let number = |value: &[u8]| {
+        str::from_utf8(value).unwrap().split(['.', 'Z']).next().unwrap().parse::<u64>().unwrap()
+    };
+    if let Test::GreaterOrEqual(least) = test {
+        return entry.values(attribute).iter().any(|value| number(value) >= number(least));
+    }
+    if let Test::Extensible { value: bits, .. } = test {
+        return entry.values(attribute).iter().any(|value| number(value) & number(bits) != 0);
+    }
     let Test::Equal(wanted) = test else { return !entry.values(attribute).is_empty() };
     let as_dn = |value: &[u8]| str::from_utf8(value).unwrap().parse::<Dn>().unwrap();
     entry.values(attribute).iter().any(|value| match attribute.as_str() {

@@ -119,7 +119,6 @@ async fn a_replica_that_binds_but_cannot_search_is_passed_over() {
     busy.state().fault = Some(Fault::Busy);
     let urls = [busy.plain, corp.server.plain].map(|address| format!("ldap://{address}"));
     corp.change(json!({"urls": urls, "bind_password": READER_PASSWORD})).await;
-    corp.sign_in("ann").await.is(503);
     corp.sign_in("ann").await.is(200);
 }
 

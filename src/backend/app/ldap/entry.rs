@@ -217,6 +217,6 @@ fn member_value<'l>(tree: &Tree, attribute: Attribute, login: &'l str) -> Cow<'l
 }
 
 /// `20261123143300Z`
-pub(super) fn generalized_time(at: Timestamp) -> String {
+pub(in crate::app) fn generalized_time(at: Timestamp) -> String {
     rfc3339(LogTime(at.0)).chars().filter(char::is_ascii_digit).take(14).chain(['Z']).collect()
 }

@@ -29,6 +29,7 @@ mod tree;
 use arc_swap::ArcSwapOption;
 use conclave_ldap::{LdapResult, ResultCode};
 
+pub(super) use entry::generalized_time;
 pub(super) use filter::parse_time;
 
 use super::Failure;

@@ -22,11 +22,13 @@ use tokio::task::coop::consume_budget;
 use super::entries::Person;
 use super::field::Field;
 use super::groups::Group;
+use super::mapped::MappedValue;
 use super::server::Server;
 use super::{Error, Fault, shorten};
 use crate::domain::directory::ldap::sync::{self, MAX_UNHELD, Mode};
-use crate::domain::directory::ldap::{self, Preset, UserEntry};
+use crate::domain::directory::ldap::{self, LdapOptions, Preset, UserEntry};
 use crate::domain::directory::{self, ExternalName};
+use crate::domain::user::attributes;
 use crate::domain::{AccountId, ProviderUid, Rejection, user};
 
 /// Compares one reading of a server with what was stored when it began.
@@ -43,6 +45,7 @@ pub(super) struct AbsenceCheck {
 #[derive(Clone, Copy)]
 pub(super) enum Reading {
     Sync(Mode),
+    Poll,
     SignIn,
 }
 
@@ -74,7 +77,7 @@ impl AbsenceCheck {
         Self { rows, account, provider, reading, warnings: Vec::new(), needs_confirmation: false }
     }
 
-    /// Gives people the stored email address, names and lock where theirs could not be read.
+    /// Gives people the stored email address, names, attributes and lock where theirs could not be read.
     pub(super) async fn complete_people(
         &mut self,
         server: &mut Server<'_>,
@@ -83,7 +86,7 @@ impl AbsenceCheck {
         let mut stored_counts = BTreeMap::<Field, usize>::new();
         let mut lacking = BTreeMap::<Field, Vec<usize>>::new();
         for (position, person) in people.iter().enumerate() {
-            for field in self.stored_fields(&person.entry)? {
+            for field in self.stored_fields(&server.options, &person.entry)? {
                 *stored_counts.entry(field).or_default() += 1;
                 if person.absent.contains(&field) || person.unreadable.contains(&field) {
                     lacking.entry(field).or_default().push(position);
@@ -99,7 +102,7 @@ impl AbsenceCheck {
             let stored = stored_counts.get(&field).copied().unwrap_or_default();
             for position in self.decide(server, field, losses, stored).await? {
                 if let Some(person) = people.get_mut(position) {
-                    self.restore(field, &mut person.entry)?;
+                    self.restore(field, person)?;
                 }
                 consume_budget().await;
             }
@@ -198,8 +201,11 @@ impl AbsenceCheck {
         if let Reading::Sync(mode) = self.reading {
             return Ok(mode.holds(lost, stored));
         }
+        if matches!(self.reading, Reading::Poll) && lost > MAX_UNHELD {
+            return Ok(true);
+        }
 
-        // A sign-in cannot count. It goes by the last sync, and by whether any entry still has the field.
+        // Sign-ins and polls cannot count. They go by the last sync, and by whether any entry still has the field.
         if sync::is_held(&self.rows, self.account, self.provider)? {
             return Ok(true);
         }
@@ -213,7 +219,7 @@ impl AbsenceCheck {
     }
 
     /// The fields whose absence from the entry would change its user.
-    fn stored_fields(&self, entry: &UserEntry) -> Result<Vec<Field>, Rejection> {
+    fn stored_fields(&self, options: &LdapOptions, entry: &UserEntry) -> Result<Vec<Field>, Rejection> {
         let Some(user) = self.find_user(entry)? else { return Ok(Vec::new()) };
         let disabled_by = directory::users::disabled_by(&self.rows, self.account, user.id)?;
 
@@ -221,18 +227,30 @@ impl AbsenceCheck {
         fields.extend(user.email.map(|_| Field::Email));
         fields.extend(user.first_name.map(|_| Field::GivenName));
         fields.extend(user.last_name.map(|_| Field::FamilyName));
+        if !options.user_attributes.is_empty() {
+            let stored = attributes::of(&self.rows, self.account, user.id)?;
+            let keys = options.user_attributes.keys().enumerate();
+            fields
+                .extend(keys.filter(|(_, key)| stored.has(key)).map(|(position, _)| Field::Mapped(position)));
+        }
         if !entry.is_disabled && disabled_by == Some(ldap::directory_id(self.provider)) {
             fields.extend(Field::LOCKS);
         }
         Ok(fields)
     }
 
-    fn restore(&self, field: Field, entry: &mut UserEntry) -> Result<(), Rejection> {
+    fn restore(&self, field: Field, person: &mut Person) -> Result<(), Rejection> {
+        let entry = &mut person.entry;
         let Some(user) = self.find_user(entry)? else { return Ok(()) };
         match field {
             Field::Email => entry.email = user.email,
             Field::GivenName => entry.first_name = user.first_name,
             Field::FamilyName => entry.last_name = user.last_name,
+            Field::Mapped(position) => {
+                if let Some(value) = person.mapped.get_mut(position) {
+                    *value = MappedValue::Unknown;
+                }
+            }
             Field::LockedTime | Field::StartTime | Field::EndTime | Field::AccountExpires => {
                 entry.is_disabled = true;
             }
@@ -265,10 +283,8 @@ impl AbsenceCheck {
         } else {
             "the stored values stay"
         };
-        self.warnings.push(format!(
-            "No valid {} could be read for {entries}, so {effect}.",
-            field.describe(server.ldap)
-        ));
+        self.warnings
+            .push(format!("No valid {} could be read for {entries}, so {effect}.", field.describe(server)));
     }
 }
 
@@ -300,7 +316,7 @@ pub(super) async fn describe_blind_spots(
         if let Some(person) =
             hidden.or_else(|| people.iter().find(|person| person.unreadable.contains(&field)))
         {
-            names.push(field.describe(server.ldap));
+            names.push(field.describe(server));
             example.get_or_insert(&person.dn);
         }
     }

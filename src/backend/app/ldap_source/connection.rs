@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use conclave_ldap::{
-    Compare, Entry, LdapResult, Message, Page, Request, Response, ResultCode, Search, estimate_decoded_bytes,
-    message_length,
+    Compare, Entry, Filter, LdapResult, Message, Page, Request, Response, ResultCode, Scope, Search,
+    estimate_decoded_bytes, message_length,
 };
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{Instant, timeout_at};
@@ -14,14 +14,17 @@ use tokio_rustls::rustls;
 use tokio_rustls::rustls::pki_types::ServerName;
 use zeroize::Zeroizing;
 
+use super::groups::{MEMBER, MEMBER_UID, UNIQUE_MEMBER};
 use super::{Fault, Step};
 use crate::app::outbound::{Outbound, Reservation, ResponseMemory};
 use crate::domain::AccountId;
 use crate::domain::directory::ldap::LdapUrl;
+use crate::domain::user::attributes;
 
 pub(super) struct Connection {
     stream: Box<dyn Stream>,
     received: BytesMut,
+    received_bytes: usize,
     last_id: u32,
     pub(super) limits: Limits,
     /// For `received`, and for the last message.
@@ -34,9 +37,13 @@ pub(super) struct Connection {
 #[derive(Clone, Copy)]
 pub(super) struct Limits {
     pub(super) deadline: Instant,
-    /// The bytes that it may still send.
-    pub(super) bytes: usize,
+    /// The longest wait for one message, however far the deadline is.
+    pub(super) silence: Duration,
+    /// The most bytes that it may send on one connection.
+    bytes: usize,
 }
+
+pub(super) type Visit<'v> = dyn FnMut(Entry) -> Result<(), Fault> + Send + 'v;
 
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
@@ -48,7 +55,6 @@ const MAX_MESSAGE_BYTES: usize = 16 << 20;
 pub(super) const MAX_DN_BYTES: usize = 4_096;
 /// The default size limit of `slapd`, and half the `MaxPageSize` of Active Directory.
 const PAGE_SIZE: u32 = 500;
-/// The longest wait for one message, however far the deadline is.
 const MAX_SILENCE: Duration = Duration::from_mins(1);
 /// The longest wait for memory that other responses hold.
 const MAX_MEMORY_WAIT: Duration = Duration::from_secs(30);
@@ -58,6 +64,12 @@ const KEPT_ENTRY_BYTES: usize = 384;
 /// The position or the hash of a member.
 const KEPT_VALUE_BYTES: usize = 16;
 const TOO_SLOW: &str = "no response in time";
+
+impl Limits {
+    pub(super) const fn new(deadline: Instant, bytes: usize) -> Self {
+        Self { deadline, silence: MAX_SILENCE, bytes }
+    }
+}
 
 impl Connection {
     /// Connects with TLS. Only `ldap://` on this machine does without, because nothing leaves it.
@@ -75,6 +87,7 @@ impl Connection {
         let mut plain = Self {
             stream: Box::new(tcp),
             received: BytesMut::new(),
+            received_bytes: 0,
             last_id: 0,
             limits,
             message_memory: outbound.memory.open(account),
@@ -128,53 +141,116 @@ impl Connection {
     /// Passes all results to `visit`. A search that the server cuts short is a fault, unless it has a size limit of its own.
     ///
     /// `visit` may keep no more of an entry than [`estimate_kept_bytes`] counts.
-    pub(super) async fn search(
-        &mut self,
-        search: Search,
-        visit: &mut (dyn FnMut(Entry) -> Result<(), Fault> + Send),
-    ) -> Result<(), Fault> {
-        let failed = |error: io::Error| Step::Search.fault(error);
-        let is_limited = search.size_limit > 0;
-        let mut page = (!is_limited).then_some(Page { size: PAGE_SIZE, cookie: Vec::new() });
+    pub(super) async fn search(&mut self, search: Search, visit: &mut Visit<'_>) -> Result<(), Fault> {
+        let result = if search.size_limit > 0 {
+            self.read_first(&search, visit).await?
+        } else {
+            self.read_all(&search, visit).await?
+        };
+        if result.code == ResultCode::SUCCESS {
+            return Ok(());
+        }
+
+        let is_cut = result.code == ResultCode::SIZE_LIMIT_EXCEEDED;
+        let hint = if is_cut { "; raise the server's size limit for `bind_dn`" } else { "" };
+        Err(Step::Search.fault(format!("below {}, {}{hint}", search.base, describe(&result))))
+    }
+
+    /// One entry, unless it does not exist or may not be read.
+    pub(super) async fn read_entry(&mut self, dn: &str, attributes: &[&str]) -> Result<Option<Entry>, Fault> {
+        let search = Search::new(dn, Scope::Base, Filter::present("objectClass"), attributes);
+        let mut found = None;
+        let mut keep = |entry| {
+            found = Some(entry);
+            Ok(())
+        };
+
+        let (result, _) = self.read_page(&search, None, &mut keep).await?;
+        if [ResultCode::BUSY, ResultCode::UNAVAILABLE].contains(&result.code) {
+            return Err(Step::Search.fault(describe(&result)));
+        }
+        Ok(found)
+    }
+
+    async fn read_all(&mut self, search: &Search, visit: &mut Visit<'_>) -> Result<LdapResult, Fault> {
+        let mut page = Page { size: PAGE_SIZE, cookie: Vec::new() };
         loop {
-            self.send(Request::Search(search.clone()), page.as_ref()).await.map_err(failed)?;
-            let (result, controls) = loop {
-                let Message { operation, controls, .. } = self.receive().await.map_err(failed)?;
-                match operation {
-                    Response::Entry(entry) if entry.dn.len() > MAX_DN_BYTES => {
-                        return Err(Step::Search.fault("a DN has more than 4096 bytes"));
-                    }
-                    Response::Entry(entry) => {
-                        let bytes = self.kept_memory.bytes() + estimate_kept_bytes(&entry);
-                        reserve(&mut self.kept_memory, bytes, self.limits.deadline).await.map_err(failed)?;
-                        visit(entry)?;
-                    }
-                    Response::Reference(_) => {}
-                    Response::SearchDone(result) => break (result, controls),
-                    Response::Bind(_)
-                    | Response::Compare(_)
-                    | Response::Extended { .. }
-                    | Response::Write(..) => {
-                        return Err(failed(unexpected()));
-                    }
-                }
-            };
-            let is_cut = result.code == ResultCode::SIZE_LIMIT_EXCEEDED;
-            if result.code != ResultCode::SUCCESS && !(is_cut && is_limited) {
-                let hint = if is_cut { "; raise the server's size limit for `bind_dn`" } else { "" };
-                return Err(Step::Search.fault(format!(
-                    "below {}, {}{hint}",
-                    search.base,
-                    describe(&result)
-                )));
+            let (result, cookie) = self.read_page(search, Some(&page), visit).await?;
+            if result.code != ResultCode::SUCCESS || cookie.is_empty() {
+                return Ok(result);
             }
-            match Page::find(&controls).map_err(|error| Step::Search.fault(error))? {
-                Some(next) if !is_limited && !next.cookie.is_empty() => {
-                    page = Some(Page { size: PAGE_SIZE, ..next });
+            page.cookie = cookie;
+        }
+    }
+
+    /// Reads up to the search's size limit. Samba ignores that limit, so this asks for a page of that size too.
+    async fn read_first(&mut self, search: &Search, visit: &mut Visit<'_>) -> Result<LdapResult, Fault> {
+        let mut page = Page { size: search.size_limit, cookie: Vec::new() };
+        let mut left = search.size_limit;
+        let result = loop {
+            let mut count = |entry| {
+                let Some(fewer) = left.checked_sub(1) else { return Ok(()) };
+                left = fewer;
+                visit(entry)
+            };
+            let (result, cookie) = self.read_page(search, Some(&page), &mut count).await?;
+            // `slapd` can forbid pages.
+            if result.code == ResultCode::ADMIN_LIMIT_EXCEEDED && page.cookie.is_empty() {
+                break self.read_page(search, None, &mut count).await?.0;
+            }
+            if result.code != ResultCode::SUCCESS || cookie.is_empty() {
+                break result;
+            }
+
+            // A page may be short. One of the size 0 has the server free the rest.
+            page = Page { size: left, cookie };
+            if left == 0 {
+                self.read_page(search, Some(&page), &mut |_| Ok(())).await?;
+                break result;
+            }
+        };
+        Ok(if result.code == ResultCode::SIZE_LIMIT_EXCEEDED { LdapResult::SUCCESS } else { result })
+    }
+
+    /// Sends one request. Returns its result, and the cookie of the next page if there is one.
+    async fn read_page(
+        &mut self,
+        search: &Search,
+        page: Option<&Page>,
+        visit: &mut Visit<'_>,
+    ) -> Result<(LdapResult, Vec<u8>), Fault> {
+        let failed = |error: io::Error| Step::Search.fault(error);
+        self.send(Request::Search(search.clone()), page).await.map_err(failed)?;
+        loop {
+            let Message { operation, controls, .. } = self.receive().await.map_err(failed)?;
+            match operation {
+                Response::Entry(entry) if entry.dn.len() > MAX_DN_BYTES => {
+                    return Err(Step::Search.fault("a DN has more than 4096 bytes"));
                 }
-                Some(_) | None => return Ok(()),
+                Response::Entry(entry) => {
+                    self.keep(estimate_kept_bytes(&entry)).await?;
+                    visit(entry)?;
+                }
+                Response::Reference(_) => {}
+                Response::SearchDone(result) => {
+                    let next = Page::find(&controls).map_err(|error| Step::Search.fault(error))?;
+                    return Ok((result, next.map(|next| next.cookie).unwrap_or_default()));
+                }
+                Response::Bind(_)
+                | Response::Compare(_)
+                | Response::Extended { .. }
+                | Response::Write(..) => {
+                    return Err(failed(unexpected()));
+                }
             }
         }
+    }
+
+    async fn keep(&mut self, bytes: usize) -> Result<(), Fault> {
+        let total = self.kept_memory.bytes() + bytes;
+        reserve(&mut self.kept_memory, total, self.limits.deadline)
+            .await
+            .map_err(|error| Step::Search.fault(error))
     }
 
     /// Says goodbye, so that the server logs no error. A caller who keeps entries keeps the result too.
@@ -209,17 +285,30 @@ impl Connection {
         within(self.limits.deadline, sending).await
     }
 
+    fn check_budget(&self, next_bytes: usize) -> io::Result<()> {
+        if self.received_bytes + next_bytes <= self.limits.bytes {
+            return Ok(());
+        }
+        let budget = self.limits.bytes >> 20;
+        Err(io::Error::other(format!(
+            "the server has sent more than the {budget} MiB that this operation may read"
+        )))
+    }
+
     async fn receive(&mut self) -> io::Result<Message<Response>> {
-        let deadline = self.limits.deadline.min(Instant::now() + MAX_SILENCE);
+        let deadline = self.limits.deadline.min(Instant::now() + self.limits.silence);
         // A timeout is noticed only while waiting, and a server may never make us wait.
         if deadline <= Instant::now() {
             return Err(io::Error::other(TOO_SLOW));
         }
-        let max_bytes = MAX_MESSAGE_BYTES.min(self.limits.bytes);
         let length = loop {
-            if let Some(length) = message_length(&self.received, max_bytes).map_err(io::Error::other)? {
+            if let Some(length) =
+                message_length(&self.received, MAX_MESSAGE_BYTES).map_err(io::Error::other)?
+            {
+                self.check_budget(length)?;
                 break length;
             }
+            self.check_budget(self.received.len())?;
             // The buffer grows by doubling.
             reserve(&mut self.message_memory, 2 * self.received.len(), deadline).await?;
             self.received.reserve(READ_BYTES);
@@ -238,7 +327,7 @@ impl Connection {
             // Frees the buffer that this message has enlarged.
             self.received = BytesMut::from(&*self.received);
         }
-        self.limits.bytes -= length;
+        self.received_bytes += length;
         match message.map_err(io::Error::other)? {
             message if message.id == self.last_id => Ok(message),
             Message { id: 0, operation: Response::Extended { result, .. }, .. } => {
@@ -257,13 +346,16 @@ pub(super) fn describe(result: &LdapResult) -> String {
     }
 }
 
-/// The DN twice, one value of each attribute, and a reference for each value.
+/// The DN twice, the values of each attribute as far as a user's attributes hold them, and a reference for each value.
 fn estimate_kept_bytes(entry: &Entry) -> usize {
-    let attributes = entry.attributes.iter().map(|attribute| {
+    let sizes = entry.attributes.iter().map(|attribute| {
         let longest = attribute.values.iter().map(Vec::len).max().unwrap_or_default();
-        longest + KEPT_VALUE_BYTES * attribute.values.len()
+        let is_mapped =
+            ![MEMBER, UNIQUE_MEMBER, MEMBER_UID].iter().any(|name| attribute.name.starts_with(name));
+        let all = attribute.values.iter().map(Vec::len).sum::<usize>().min(attributes::MAX_BYTES);
+        longest.max(if is_mapped { all } else { 0 }) + KEPT_VALUE_BYTES * attribute.values.len()
     });
-    KEPT_ENTRY_BYTES + 2 * entry.dn.len() + attributes.sum::<usize>()
+    KEPT_ENTRY_BYTES + 2 * entry.dn.len() + sizes.sum::<usize>()
 }
 
 async fn reserve(memory: &mut Reservation, bytes: usize, deadline: Instant) -> io::Result<()> {
@@ -293,7 +385,7 @@ fn unexpected() -> io::Error {
 
 #[cfg(test)]
 mod tests {
-    use conclave_ldap::{Attribute, Filter, Scope};
+    use conclave_ldap::Attribute;
 
     use super::*;
 
@@ -311,8 +403,9 @@ mod tests {
         let mut connection = Connection {
             stream: Box::new(tokio::io::join(io::Cursor::new(sent), tokio::io::sink())),
             received: BytesMut::new(),
+            received_bytes: 0,
             last_id: 0,
-            limits: Limits { deadline: Instant::now() + MAX_SILENCE, bytes: usize::MAX },
+            limits: Limits::new(Instant::now() + MAX_SILENCE, usize::MAX),
             message_memory: memory.open(AccountId::DEFAULT),
             kept_memory: memory.open(AccountId::DEFAULT),
         };

@@ -6,9 +6,10 @@ use conclave_ldap::{Dn, Entry, Filter};
 use uuid::Uuid;
 
 use super::field::Field;
+use super::mapped::{self, MappedValue};
 use crate::app::ldap::parse_time;
 use crate::domain::directory::ExternalName;
-use crate::domain::directory::ldap::{Attribute, Ldap, Preset, UserEntry};
+use crate::domain::directory::ldap::{Attribute, Expiry, Ldap, LdapOptions, Preset, UserDetails, UserEntry};
 use crate::domain::{Email, Label, Timestamp};
 
 /// An entry below `users_base`.
@@ -16,6 +17,10 @@ use crate::domain::{Email, Label, Timestamp};
 pub(super) struct Person {
     pub(super) dn: String,
     pub(super) entry: UserEntry,
+    changed_at: u64,
+    expiry: Expiry,
+    /// One for each key of `user_attributes`.
+    pub(super) mapped: Vec<MappedValue>,
     /// The SID of the primary group in Active Directory, which does not list the user as a member.
     pub(super) primary_group: Option<Vec<u8>>,
     /// The fields that the entry does not have, or that are hidden.
@@ -36,17 +41,18 @@ pub(super) struct Unusable {
 /// Reads the fields of an entry, and notes those that it lacks.
 struct FieldReader<'e> {
     ldap: &'e Ldap,
+    options: &'e LdapOptions,
     entry: &'e Entry,
     absent: Vec<Field>,
     unreadable: Vec<Field>,
 }
 
 pub(super) const OBJECT_SID: &str = "objectSid";
-const OBJECT_GUID: &str = "objectGUID";
+pub(super) const OBJECT_GUID: &str = "objectGUID";
 const ACCOUNT_CONTROL: &str = "userAccountControl";
 /// In `userAccountControl`.
 const ACCOUNT_DISABLED: u64 = 0x2;
-const ACCOUNT_NAME: &str = "sAMAccountName";
+pub(super) const ACCOUNT_NAME: &str = "sAMAccountName";
 /// It begins the text of a binary ID.
 const BASE64: &str = "base64:";
 /// Active Directory also accepts the previous password for `OldPasswordAllowedPeriod`, which is up to an hour by default. The rest
@@ -55,10 +61,12 @@ const OLD_PASSWORD_PERIOD_MS: u64 = 2 * 60 * 60 * 1_000;
 /// Active Directory counts 100 ns since 1601.
 const TICKS_PER_MS: u64 = 10_000;
 const MS_FROM_1601_TO_1970: u64 = 11_644_473_600_000;
+/// The start of the year 9999. Later dates stand for "never".
+const NEVER: Timestamp = Timestamp(253_370_764_800_000);
 
 impl Person {
     /// The attributes that [`Person::read`] needs.
-    pub(super) fn attributes(ldap: &Ldap) -> Vec<&str> {
+    pub(super) fn attributes<'a>(ldap: &'a Ldap, options: &'a LdapOptions) -> Vec<&'a str> {
         let mapped =
             [Attribute::Id, Attribute::Login, Attribute::Email, Attribute::GivenName, Attribute::FamilyName];
         let (fields, others): (&[Field], &[&str]) = match ldap.preset {
@@ -67,26 +75,52 @@ impl Person {
         };
 
         let mut names = mapped.map(|attribute| ldap.attribute(attribute)).to_vec();
-        names.extend(fields.iter().map(|field| field.attribute(ldap)));
+        names.extend(fields.iter().map(|field| field.attribute(ldap, options)));
         names.extend(others);
+        names.push(changed_attribute(ldap));
+        for mapped in options.user_attributes.values() {
+            // Some servers would send it twice.
+            if !names.iter().any(|name| name.eq_ignore_ascii_case(&mapped.name)) {
+                names.push(&mapped.name);
+            }
+        }
         names
     }
 
     /// Nothing that is invalid or absent, except the ID, keeps a leaver from being disabled.
-    pub(super) fn read(ldap: &Ldap, entry: Entry, now: Timestamp) -> Result<Self, Unusable> {
+    pub(super) fn read(
+        ldap: &Ldap,
+        options: &LdapOptions,
+        entry: Entry,
+        now: Timestamp,
+    ) -> Result<Self, Unusable> {
         let Some(subject) = subject_of(ldap, &entry) else {
             return Err(Unusable::lacking(entry.dn, ldap.attribute(Attribute::Id)));
         };
 
-        let mut fields = FieldReader { ldap, entry: &entry, absent: Vec::new(), unreadable: Vec::new() };
-        let (is_disabled, password_version) = match ldap.preset {
+        let mut fields =
+            FieldReader { ldap, options, entry: &entry, absent: Vec::new(), unreadable: Vec::new() };
+        let (is_closed, expiry, password_version) = match ldap.preset {
             Preset::OpenLdap => fields.read_ppolicy(now),
-            Preset::ActiveDirectory => fields.read_account(now),
+            Preset::ActiveDirectory => fields.read_account(),
         };
+        let has_expired = matches!(expiry, Expiry::At(at) if at <= now);
+        let is_disabled = is_closed || has_expired;
+        let expiry = if has_expired || matches!(expiry, Expiry::At(at) if NEVER <= at) {
+            Expiry::Never
+        } else {
+            expiry
+        };
+
         let email = fields.optional(Field::Email, |text| Email::parse(text).ok());
         let first_name = fields.optional(Field::GivenName, |text| Label::parse(text).ok());
         let last_name = fields.optional(Field::FamilyName, |text| Label::parse(text).ok());
-        let FieldReader { absent, mut unreadable, .. } = fields;
+        let FieldReader { mut absent, mut unreadable, .. } = fields;
+
+        let mapped = mapped::read_values(options, &entry);
+        let positions = mapped.iter().enumerate().filter(|(_, value)| **value == MappedValue::Absent);
+        absent.extend(positions.map(|(position, _)| Field::Mapped(position)));
+        let changed_at = entry.text(changed_attribute(ldap)).and_then(parse_time).map_or(0, |at| at.0);
 
         let is_windows = ldap.preset == Preset::ActiveDirectory;
         let primary_group = primary_group(&entry);
@@ -109,7 +143,12 @@ impl Person {
         }
 
         let user = UserEntry { subject, login, email, first_name, last_name, is_disabled, password_version };
-        Ok(Self { dn: entry.dn, entry: user, primary_group, absent, unreadable })
+        Ok(Self { dn: entry.dn, entry: user, changed_at, expiry, mapped, primary_group, absent, unreadable })
+    }
+
+    pub(super) fn details(&self, options: &LdapOptions) -> UserDetails {
+        let (attributes, deleted_keys) = mapped::split_values(options, &self.mapped);
+        UserDetails { changed_at: self.changed_at, expiry: self.expiry, attributes, deleted_keys }
     }
 
     /// Whether the server may still accept the password from before the last change.
@@ -132,38 +171,40 @@ impl Unusable {
 }
 
 impl FieldReader<'_> {
-    /// Whether `ppolicy` has closed the account, and the version of its password.
-    fn read_ppolicy(&mut self, now: Timestamp) -> (bool, u64) {
+    /// Whether `ppolicy` has closed the account, when it expires, and the version of its password.
+    fn read_ppolicy(&mut self, now: Timestamp) -> (bool, Expiry, u64) {
         // An administrator's lock has the time zero. Later times come from wrong passwords, which anybody can send.
         let is_locked = self.optional(Field::LockedTime, |text| Some(parse_time(text) == Some(Timestamp(0))));
         // Like `ppolicy`, take an invalid time for a closed account.
         let is_early =
             self.optional(Field::StartTime, |text| Some(parse_time(text).is_none_or(|start| now < start)));
-        let has_ended =
-            self.optional(Field::EndTime, |text| Some(parse_time(text).is_none_or(|end| end <= now)));
+        let end = self.optional(Field::EndTime, |text| Some(parse_time(text).unwrap_or(Timestamp(0))));
         let changed_at = self.optional(Field::ChangedTime, |text| text.get(..14)?.parse().ok());
 
-        let is_closed = [is_locked, is_early, has_ended].contains(&Some(true));
-        (is_closed, changed_at.unwrap_or(UserEntry::UNKNOWN_PASSWORD))
+        let is_closed = [is_locked, is_early].contains(&Some(true));
+        (is_closed, end.map_or(Expiry::Never, Expiry::At), changed_at.unwrap_or(UserEntry::UNKNOWN_PASSWORD))
     }
 
     /// The same for Active Directory.
-    fn read_account(&mut self, now: Timestamp) -> (bool, u64) {
+    fn read_account(&mut self) -> (bool, Expiry, u64) {
         let is_disabled = account_flags(self.entry).is_some_and(|flags| flags & ACCOUNT_DISABLED != 0);
-        let expires_at = self.required_number(Field::AccountExpires).filter(|at| *at != 0);
-        let has_expired = expires_at.is_some_and(|at| at / TICKS_PER_MS <= now.0 + MS_FROM_1601_TO_1970);
+        let expiry = match self.required_number(Field::AccountExpires) {
+            None => Expiry::Unknown,
+            Some(0) => Expiry::Never,
+            Some(ticks) => Expiry::At(Timestamp((ticks / TICKS_PER_MS).saturating_sub(MS_FROM_1601_TO_1970))),
+        };
 
         let version = match self.required_number(Field::PasswordLastSet) {
             None => UserEntry::UNKNOWN_PASSWORD,
             Some(0) => UserEntry::TEMPORARY_PASSWORD,
             Some(at) => at,
         };
-        (is_disabled || has_expired, version)
+        (is_disabled, expiry, version)
     }
 
     /// A blank value says that there is none.
     fn optional<T>(&mut self, field: Field, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
-        let name = field.attribute(self.ldap);
+        let name = field.attribute(self.ldap, self.options);
         let text = self.entry.text(name).map(str::trim);
         let value = text.filter(|text| !text.is_empty()).and_then(parse);
         if self.entry.values(name).is_empty() {
@@ -175,7 +216,8 @@ impl FieldReader<'_> {
     }
 
     fn required_number(&mut self, field: Field) -> Option<u64> {
-        let number = self.entry.text(field.attribute(self.ldap)).and_then(|text| text.parse().ok());
+        let number =
+            self.entry.text(field.attribute(self.ldap, self.options)).and_then(|text| text.parse().ok());
         self.unreadable.extend(number.is_none().then_some(field));
         number
     }
@@ -202,21 +244,12 @@ pub(super) fn with_subject(ldap: &Ldap, subject: &ExternalName) -> Filter {
     Filter::equal(name, binary.as_deref().unwrap_or(text.as_bytes()))
 }
 
-/// Selects the entries with this login. It is a value in a tree, so no character of it has a meaning.
-pub(super) fn with_login(ldap: &Ldap, login: &str) -> Filter {
-    let (name, is_windows) = (ldap.attribute(Attribute::Login), ldap.preset == Preset::ActiveDirectory);
-    let (value, other) = match login.split_once('\\').filter(|_| is_windows) {
-        Some((_domain, account)) => (account, Some(ACCOUNT_NAME)),
-        None => (login, (is_windows && login.contains('@')).then_some("userPrincipalName")),
-    };
-    let names = [Some(name), other.filter(|other| !other.eq_ignore_ascii_case(name))];
-    Filter::Or(names.into_iter().flatten().map(|name| Filter::equal(name, value)).collect())
-}
-
-/// The same, and the entries with this email address.
-pub(super) fn with_login_or_email(ldap: &Ldap, login: &str) -> Filter {
-    let by_email = login.contains('@').then(|| Filter::equal(ldap.attribute(Attribute::Email), login));
-    Filter::Or(std::iter::once(with_login(ldap, login)).chain(by_email).collect())
+/// The attribute with the time of an entry's last change.
+pub(super) const fn changed_attribute(ldap: &Ldap) -> &'static str {
+    match ldap.preset {
+        Preset::OpenLdap => "modifyTimestamp",
+        Preset::ActiveDirectory => "whenChanged",
+    }
 }
 
 fn text_id(value: &[u8]) -> Option<ExternalName> {

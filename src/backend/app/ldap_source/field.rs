@@ -6,9 +6,9 @@ use conclave_ldap::Filter;
 
 use super::Fault;
 use super::groups::{MEMBER, MEMBER_UID, UNIQUE_MEMBER, group_search};
-use super::server::{Server, user_search};
+use super::server::Server;
 use crate::domain::directory::ExternalName;
-use crate::domain::directory::ldap::{Attribute, Ldap, Preset};
+use crate::domain::directory::ldap::{Attribute, Ldap, LdapOptions, Preset};
 
 /// Something that Conclave reads from an entry, and that the entry may lack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -16,6 +16,8 @@ pub(super) enum Field {
     Email,
     GivenName,
     FamilyName,
+    /// By its position in `user_attributes`.
+    Mapped(usize),
     // Of OpenLDAP's `ppolicy` overlay.
     LockedTime,
     StartTime,
@@ -43,11 +45,14 @@ impl Field {
         [Self::LockedTime, Self::StartTime, Self::EndTime, Self::AccountExpires];
 
     /// Its main attribute at the server.
-    pub(super) fn attribute(self, ldap: &Ldap) -> &str {
+    pub(super) fn attribute<'a>(self, ldap: &'a Ldap, options: &'a LdapOptions) -> &'a str {
         match self {
             Self::Email => ldap.attribute(Attribute::Email),
             Self::GivenName => ldap.attribute(Attribute::GivenName),
             Self::FamilyName => ldap.attribute(Attribute::FamilyName),
+            Self::Mapped(position) => {
+                options.user_attributes.values().nth(position).map_or("", |mapped| &mapped.name)
+            }
             Self::LockedTime => "pwdAccountLockedTime",
             Self::StartTime => "pwdStartTime",
             Self::EndTime => "pwdEndTime",
@@ -61,8 +66,9 @@ impl Field {
     }
 
     /// All its attributes, as part of a sentence.
-    pub(super) fn describe(self, ldap: &Ldap) -> String {
-        let name = self.attribute(ldap);
+    pub(super) fn describe(self, server: &Server<'_>) -> String {
+        let ldap = server.ldap;
+        let name = self.attribute(ldap, &server.options);
         match (self, ldap.preset) {
             (Self::PrimaryGroup, _) => format!("`{name}` or `objectSid`"),
             (Self::GroupName, _) => format!("`{name}` or `{}`", ldap.attribute(Attribute::Id)),
@@ -89,7 +95,7 @@ impl Server<'_> {
         if field == Field::Members {
             return self.has_group_with_members().await;
         }
-        let filter = Filter::present(field.attribute(self.ldap));
+        let filter = Filter::present(field.attribute(self.ldap, &self.options));
         Ok(!self.find_people(filter, 1).await?.is_empty())
     }
 
@@ -103,7 +109,8 @@ impl Server<'_> {
         field: Field,
         subjects: &[&'e ExternalName],
     ) -> Result<BTreeSet<&'e str>, Fault> {
-        let (ldap, name) = (self.ldap, field.attribute(self.ldap));
+        let ldap = self.ldap;
+        let name = &field.attribute(ldap, &self.options).to_owned();
         if subjects.is_empty() || ldap.preset == Preset::ActiveDirectory || field == Field::GroupName {
             return Ok(BTreeSet::new());
         }
@@ -115,7 +122,7 @@ impl Server<'_> {
         let search = if field == Field::Members {
             group_search(ldap, Some(without_members()), &[])?
         } else {
-            user_search(ldap, Some(not(Filter::present(name))))?
+            self.user_search(Some(not(Filter::present(name))))?
         };
         let mut hiding: BTreeSet<&str> = subjects.iter().map(|subject| subject.as_str()).collect();
         for subject in self.find_by_ids(&search, subjects, &|subject, _| Some(subject)).await? {

@@ -1,16 +1,21 @@
-//! Reads groups, and flattens them: a group contains the users of all groups inside it. Cycles are allowed.
+//! Reads groups and their members.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod tree;
+mod unsynced;
 
-use conclave_ldap::{Dn, Entry, Filter, Scope, Search};
-use sha2::{Digest, Sha256};
-use tokio::task::coop::consume_budget;
+use std::collections::BTreeSet;
 
-use super::connection::MAX_DN_BYTES;
-use super::entries::{OBJECT_SID, Person, Unusable, subject_of, with_subject};
+use conclave_ldap::{Entry, Filter, Scope, Search};
+
+pub(super) use self::tree::DnKey;
+use self::tree::{Tree, key_of};
+use self::unsynced::nestable_search;
+use super::entries::{ACCOUNT_NAME, OBJECT_SID, Person, Unusable, subject_of, with_subject};
+use super::replication::{ServerInfo, find_dns_name};
 use super::server::{ASKED_AT_ONCE, Server, narrowed};
 use super::sync::check_count;
 use super::{Fault, Step};
+use crate::domain::Label;
 use crate::domain::directory::ExternalName;
 use crate::domain::directory::ldap::{Attribute, GroupEntry, Ldap, Preset};
 use crate::domain::group::{self, MAX_GROUPS};
@@ -20,6 +25,8 @@ use crate::domain::group::{self, MAX_GROUPS};
 pub(super) struct Group {
     pub(super) dn: String,
     pub(super) entry: GroupEntry,
+    /// For when its name is taken: in Active Directory, the name that is unique in its domain, and that with the domain.
+    pub(super) other_names: Vec<Label>,
     /// False if it has no members, or if they are hidden.
     pub(super) lists_members: bool,
     /// The end of its SID in Active Directory.
@@ -29,33 +36,6 @@ pub(super) struct Group {
 /// A group, and the positions of all people in it or in a group inside it.
 pub(super) type Flattened = (Result<Group, Unusable>, Vec<usize>);
 
-/// Who is directly in which group. People and groups are named by their positions.
-#[derive(Default)]
-pub(super) struct Tree<'p> {
-    /// The people, by each way in which a group can name them.
-    dns: BTreeMap<DnKey, usize>,
-    logins: BTreeMap<&'p str, usize>,
-    primary_groups: BTreeMap<&'p [u8], Vec<usize>>,
-    /// An unusable group still passes its members to the groups around it.
-    groups: BTreeMap<DnKey, usize>,
-    members: Vec<Members>,
-    /// The memberships that may still be read or inherited.
-    allowed: usize,
-}
-
-/// The direct members of a group.
-#[derive(Default)]
-struct Members {
-    people: Vec<usize>,
-    /// They may be groups.
-    others: Vec<DnKey>,
-}
-
-/// The hash of a normalized DN, so that a membership takes the same memory whatever the server sends.
-type DnKey = [u8; 16];
-
-/// Nesting multiplies them, so the limit on bytes does not limit their number.
-const MAX_MEMBERSHIPS: usize = 10_000_000;
 pub(super) const MEMBER: &str = "member";
 pub(super) const UNIQUE_MEMBER: &str = "uniqueMember";
 /// It has logins, not DNs. Servers compare it with case.
@@ -89,7 +69,20 @@ impl Group {
         });
         let sid = entry.values(OBJECT_SID).first();
         let relative_id = sid.and_then(|sid| sid.last_chunk().copied()).map(u32::from_le_bytes);
-        Ok(Self { dn: entry.dn.clone(), entry: GroupEntry { subject, name }, lists_members, relative_id })
+
+        let unique = entry.text(ACCOUNT_NAME).map(str::trim);
+        let qualified = unique.zip(find_dns_name(&entry.dn)).map(|(name, domain)| format!("{name}@{domain}"));
+        let other_names = [unique, qualified.as_deref()]
+            .into_iter()
+            .filter_map(|name| group::parse_name(name?).ok())
+            .collect();
+        Ok(Self {
+            dn: entry.dn.clone(),
+            entry: GroupEntry { subject, name },
+            other_names,
+            lists_members,
+            relative_id,
+        })
     }
 }
 
@@ -97,6 +90,7 @@ impl Server<'_> {
     /// Reads all groups, and their direct members.
     pub(super) async fn read_groups<'p>(
         &mut self,
+        info: &ServerInfo,
         people: &'p [Person],
     ) -> Result<(Vec<Result<Group, Unusable>>, Tree<'p>), Fault> {
         let ldap = self.ldap;
@@ -116,11 +110,18 @@ impl Server<'_> {
         for (position, dn, next) in unfinished {
             self.read_ranges(&dn, next, &mut tree, position).await?;
         }
+        if self.options.follows_all_nesting {
+            self.read_unsynced(info, &mut tree).await?;
+        }
         Ok((groups, tree))
     }
 
     /// The groups that a person is in, directly or through others.
-    pub(super) async fn groups_of(&mut self, person: &Person) -> Result<Vec<Group>, Fault> {
+    pub(super) async fn groups_of(
+        &mut self,
+        info: &ServerInfo,
+        person: &Person,
+    ) -> Result<Vec<Group>, Fault> {
         let ldap = self.ldap;
         let mut conditions = containing(ldap, &person.dn);
         conditions.extend(match ldap.preset {
@@ -129,16 +130,20 @@ impl Server<'_> {
                 person.primary_group.as_ref().map(|sid| Filter::equal(OBJECT_SID, sid))
             }
         });
-        self.find_groups_upward(conditions).await
+        self.find_groups_upward(info, conditions).await
     }
 
     /// These groups, and those that contain them at any depth.
-    pub(super) async fn groups_around(&mut self, groups: &[&Group]) -> Result<Vec<Group>, Fault> {
+    pub(super) async fn groups_around(
+        &mut self,
+        info: &ServerInfo,
+        groups: &[&Group],
+    ) -> Result<Vec<Group>, Fault> {
         let mut found = Vec::new();
         for chunk in groups.chunks(ASKED_AT_ONCE) {
             let conditions =
                 chunk.iter().map(|group| with_subject(self.ldap, &group.entry.subject)).collect();
-            found.extend(self.find_groups_upward(conditions).await?);
+            found.extend(self.find_groups_upward(info, conditions).await?);
         }
         Ok(found)
     }
@@ -174,11 +179,16 @@ impl Server<'_> {
     }
 
     /// The groups that meet one of the conditions, and those that contain them at any depth.
-    async fn find_groups_upward(&mut self, mut conditions: Vec<Filter>) -> Result<Vec<Group>, Fault> {
+    async fn find_groups_upward(
+        &mut self,
+        info: &ServerInfo,
+        mut conditions: Vec<Filter>,
+    ) -> Result<Vec<Group>, Fault> {
         let (ldap, mut found) = (self.ldap, Vec::new());
         if ldap.groups_base.is_empty() {
             return Ok(found);
         }
+        let follows_all = self.options.follows_all_nesting;
         let (mut seen, mut unasked) = (BTreeSet::new(), Vec::new());
         while !conditions.is_empty() {
             let mut add = |entry: Entry| {
@@ -191,11 +201,22 @@ impl Server<'_> {
                 }
                 Ok(())
             };
-            self.search(group_search(ldap, Some(Filter::Or(conditions)), &[])?, &mut add).await?;
+            let only = Some(Filter::Or(conditions));
+            let search =
+                if follows_all { nestable_search(ldap, info, only)? } else { group_search(ldap, only, &[])? };
+            self.search(search, &mut add).await?;
             let next = unasked.split_off(unasked.len().saturating_sub(ASKED_AT_ONCE));
             conditions = next.iter().flat_map(|dn| containing(ldap, dn)).collect();
         }
-        Ok(found)
+        if !follows_all {
+            return Ok(found);
+        }
+
+        let subjects: Vec<_> = found.iter().map(|group| &group.entry.subject).collect();
+        self.find_by_ids(&group_search(ldap, None, &[])?, &subjects, &|_, entry| {
+            Group::read(ldap, &entry).ok()
+        })
+        .await
     }
 
     /// Reads some groups, to see that they can be read. Returns how many are usable.
@@ -234,102 +255,16 @@ impl Server<'_> {
     }
 }
 
-impl<'p> Tree<'p> {
-    async fn new(people: &'p [Person]) -> Self {
-        let mut tree = Self { allowed: MAX_MEMBERSHIPS, ..Self::default() };
-        for (position, person) in people.iter().enumerate() {
-            tree.dns.insert(key_of(&person.dn), position);
-            tree.logins.insert(person.entry.login.as_str(), position);
-            if let Some(sid) = &person.primary_group {
-                tree.primary_groups.entry(sid).or_default().push(position);
-            }
-            consume_budget().await;
-        }
-        tree
-    }
-
-    /// Returns the same as [`Tree::add_members`].
-    fn add_group(&mut self, entry: &Entry) -> Result<Option<u64>, Fault> {
-        let (position, sid) = (self.members.len(), entry.values(OBJECT_SID).first());
-        let people = sid.and_then(|sid| self.primary_groups.remove(sid.as_slice())).unwrap_or_default();
-        self.groups.insert(key_of(&entry.dn), position);
-        self.members.push(Members { people, others: Vec::new() });
-        self.add_members(position, entry)
-    }
-
-    /// Adds the members that an entry lists. Returns where they continue, if it lists only a range.
-    fn add_members(&mut self, group: usize, entry: &Entry) -> Result<Option<u64>, Fault> {
-        let Some(members) = self.members.get_mut(group) else { return Ok(None) };
-        let mut next = None;
-        for attribute in &entry.attributes {
-            let described = attribute.name.to_ascii_lowercase();
-            let (name, range) = described.split_once(";range=").unwrap_or((&described, ""));
-            let values = attribute.values.iter().filter_map(|value| str::from_utf8(value).ok());
-            if name.eq_ignore_ascii_case(MEMBER_UID) {
-                spend(&mut self.allowed, attribute.values.len())?;
-                members.people.extend(values.filter_map(|login| self.logins.get(login)));
-            } else if matches!(name, MEMBER | "uniquemember") {
-                spend(&mut self.allowed, attribute.values.len())?;
-                for key in values.filter(|dn| dn.len() <= MAX_DN_BYTES).map(key_of) {
-                    match self.dns.get(&key) {
-                        Some(person) => members.people.push(*person),
-                        None => members.others.push(key),
-                    }
-                }
-                // The last range ends with `*`.
-                next = next
-                    .or(range.split_once('-').and_then(|(_, end)| end.parse::<u64>().ok()?.checked_add(1)));
-            }
-        }
-        Ok(next)
-    }
-
-    /// The people who are directly in a group.
-    pub(super) fn people_in(&self, group: usize) -> &[usize] {
-        self.members.get(group).map_or(&[], |members| &members.people)
-    }
-
-    pub(super) fn add_people(&mut self, group: usize, people: Vec<usize>) {
-        if let Some(members) = self.members.get_mut(group) {
-            members.people.extend(people);
-        }
-    }
-
-    /// For each group, the people in it and in all groups inside it. Some may be repeated.
-    pub(super) async fn flatten(mut self) -> Result<Vec<Vec<usize>>, Fault> {
-        for members in &mut self.members {
-            members.others.retain(|key| self.groups.contains_key(key));
-            consume_budget().await;
-        }
-        let mut all = Vec::new();
-        for (group, own) in self.members.iter().enumerate() {
-            let (mut people, mut open, mut seen) =
-                (own.people.clone(), own.others.clone(), BTreeSet::from([group]));
-            while let Some(key) = open.pop() {
-                let unseen = self.groups.get(&key).filter(|inner| seen.insert(**inner));
-                if let Some(inner) = unseen.and_then(|inner| self.members.get(*inner)) {
-                    spend(&mut self.allowed, inner.people.len() + inner.others.len())?;
-                    people.extend(&inner.people);
-                    open.extend(&inner.others);
-                }
-                consume_budget().await;
-            }
-            all.push(people);
-        }
-        Ok(all)
-    }
-}
-
-fn spend(allowed: &mut usize, memberships: usize) -> Result<(), Fault> {
-    let rule = "there are more than 10,000,000 memberships, nested ones included; narrow `groups_filter`";
-    *allowed = allowed.checked_sub(memberships).ok_or_else(|| Step::Search.fault(rule))?;
-    Ok(())
-}
-
 pub(super) fn group_search(ldap: &Ldap, only: Option<Filter>, more: &[&str]) -> Result<Search, Fault> {
     let mut attributes =
         [&[ldap.attribute(Attribute::Id), ldap.attribute(Attribute::GroupName)], more].concat();
-    attributes.extend((ldap.preset == Preset::ActiveDirectory).then_some(OBJECT_SID));
+    if ldap.preset == Preset::ActiveDirectory {
+        attributes.push(OBJECT_SID);
+        attributes.extend(
+            Some(ACCOUNT_NAME)
+                .filter(|name| !name.eq_ignore_ascii_case(ldap.attribute(Attribute::GroupName))),
+        );
+    }
     Ok(Search::new(&ldap.groups_base, Scope::Subtree, narrowed(&ldap.groups_filter, only)?, &attributes))
 }
 
@@ -351,37 +286,4 @@ fn containing(ldap: &Ldap, dn: &str) -> Vec<Filter> {
         .filter(|name| **name != MEMBER_UID)
         .map(|name| Filter::equal(name, dn))
         .collect()
-}
-
-/// Groups spell the DNs of their members as somebody has typed them.
-fn key_of(dn: &str) -> DnKey {
-    let normalized = dn.parse::<Dn>().map_or_else(|_| dn.to_owned(), |dn| dn.normalized());
-    let hash: [u8; 32] = Sha256::digest(normalized).into();
-    hash.first_chunk().copied().unwrap_or_default()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn group(dn: &str, name: &str, members: &[&str]) -> Entry {
-        let values = members.iter().map(|member| member.as_bytes().to_vec()).collect();
-        Entry {
-            dn: dn.to_owned(),
-            attributes: vec![conclave_ldap::Attribute { name: name.to_owned(), values }],
-        }
-    }
-
-    async fn flattened(allowed: usize) -> Result<Vec<Vec<usize>>, Fault> {
-        let mut tree = Tree { allowed, logins: [("ann", 0), ("bob", 1)].into(), ..Tree::default() };
-        tree.add_group(&group("cn=outer", MEMBER, &["CN=Inner", ""]))?;
-        tree.add_group(&group("cn=inner", MEMBER_UID, &["ann", "BOB"]))?;
-        tree.flatten().await
-    }
-
-    #[tokio::test]
-    async fn listed_and_inherited_memberships_share_one_limit() {
-        assert_eq!(flattened(5).await, Ok(vec![vec![0], vec![0]]));
-        assert!(flattened(4).await.is_err());
-    }
 }

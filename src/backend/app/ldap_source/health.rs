@@ -1,5 +1,6 @@
 //! The test of a provider. It names the step that fails.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use conclave_ldap::Filter;
@@ -9,6 +10,7 @@ use tokio::time::Instant;
 use super::absence::describe_blind_spots;
 use super::connection::Limits;
 use super::entries::{Person, Unusable};
+use super::failover::Purpose;
 use super::field::Field;
 use super::server::Server;
 use super::{Error, Step};
@@ -19,7 +21,8 @@ use crate::domain::federation::Provider;
 
 /// The most entries that a test reads, of users and of groups.
 const SAMPLE: u32 = 100;
-const MAX_BYTES: usize = 1 << 20;
+/// Enough for a sample with the largest attributes.
+const MAX_BYTES: usize = 4 << 20;
 const FOR_THE_RESPONSE: Duration = Duration::from_millis(500);
 
 impl App {
@@ -32,8 +35,7 @@ impl App {
     ) -> Result<Result<String, String>, Failure> {
         let _slot =
             self.ldap_sources.slots.take(account).ok_or(Failure::Busy { retry_after: FOR_THE_RESPONSE })?;
-        let limits =
-            Limits { deadline: deadline.checked_sub(FOR_THE_RESPONSE).unwrap_or(deadline), bytes: MAX_BYTES };
+        let limits = Limits::new(deadline.checked_sub(FOR_THE_RESPONSE).unwrap_or(deadline), MAX_BYTES);
         let (mut found, mut faults) = (String::new(), Vec::new());
         for result in
             join_all(ldap.urls.iter().map(|url| self.test_url((account, provider), url, limits))).await
@@ -53,7 +55,7 @@ impl App {
         url: &LdapUrl,
         limits: Limits,
     ) -> Result<String, Error> {
-        let mut server = Server::connect_to(self, of, url, limits).await?;
+        let mut server = Server::connect(self, of, url, Purpose::Request, limits).await?;
         let (mut people, mut problem) = (Vec::new(), None);
         let mut keep = |person: Result<Person, Unusable>| {
             match person {
@@ -93,12 +95,19 @@ impl App {
             let groups = server.count_groups(SAMPLE).await?;
             found = format!("{found} and {}", counted(groups, "group"));
             if groups > 0 && !server.shows(Field::Members).await? {
-                let attributes = Field::Members.describe(ldap);
+                let attributes = Field::Members.describe(&server);
                 found = format!("{found}, but no members: check that `bind_dn` may read {attributes}");
             }
         }
+
+        let mut sentences = vec![format!("Found {found}. A dry run shows what a sync would change.")];
+        for mapped in Arc::clone(&server.options).user_attributes.values() {
+            if server.find_people(Filter::present(&mapped.name), 1).await?.is_empty() {
+                sentences.push(format!("No user has `{}`; check `user_attributes`.", mapped.name));
+            }
+        }
         server.close().await;
-        Ok(format!("Found {found}. A dry run shows what a sync would change."))
+        Ok(sentences.join(" "))
     }
 }
 

@@ -1,4 +1,4 @@
-//! LDAP and Active Directory as a source of users, groups and passwords: the client, sign-ins and the sync.
+//! LDAP and Active Directory as a source of users, groups and passwords: the client, sign-ins, the sync and polls.
 //!
 //! This module reads entries. What becomes of them is decided in [`crate::domain::directory::ldap`].
 //!
@@ -9,34 +9,46 @@ mod absence;
 mod certificates;
 mod connection;
 mod entries;
+mod failover;
 mod field;
 mod groups;
 mod health;
+mod mapped;
 mod password;
+mod poll;
+mod replication;
 mod server;
+mod service_account;
 mod sign_in;
 mod sync;
 mod writer;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
+use arc_swap::ArcSwapOption;
 pub use certificates::{parse_certificates, to_pem};
 pub(super) use sign_in::Verdict;
 
 use super::Failure;
 use super::slots::Slots;
-use crate::domain::directory::ldap::LdapUrl;
 use crate::domain::{ProviderUid, Rejection};
 
 /// What a node remembers about the servers.
 #[derive(Default)]
 pub(super) struct Memory {
-    /// The position of the URL to try first, so that a server that is down delays only one sign-in.
-    first_urls: Mutex<BTreeMap<ProviderUid, usize>>,
+    providers: Mutex<BTreeMap<ProviderUid, Arc<ProviderMemory>>>,
     /// The sign-ins and tests that wait for a server.
     slots: Slots<64>,
+}
+
+#[derive(Default)]
+struct ProviderMemory {
+    failures: failover::RecentFailures,
+    bind_gate: service_account::BindGate,
+    /// The last domain that a login has named, and that the provider has. In lower case.
+    domain: ArcSwapOption<String>,
 }
 
 /// Why a server could not be read, for administrators. It contains no secret.
@@ -62,17 +74,8 @@ enum Error {
 }
 
 impl Memory {
-    fn first_url(&self, provider: ProviderUid) -> usize {
-        self.first_urls.lock().unwrap_or_else(PoisonError::into_inner).get(&provider).copied().unwrap_or(0)
-    }
-
-    /// If this URL is the first, the one after it becomes that.
-    fn pass_over(&self, provider: ProviderUid, urls: &[LdapUrl], failed: &LdapUrl) {
-        let mut all = self.first_urls.lock().unwrap_or_else(PoisonError::into_inner);
-        let first = all.entry(provider).or_default();
-        if urls.iter().cycle().nth(*first) == Some(failed) {
-            *first = (*first + 1) % urls.len();
-        }
+    fn of(&self, provider: ProviderUid) -> Arc<ProviderMemory> {
+        Arc::clone(self.providers.lock().unwrap_or_else(PoisonError::into_inner).entry(provider).or_default())
     }
 }
 

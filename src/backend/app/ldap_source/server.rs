@@ -1,18 +1,19 @@
-//! The server of a provider: the first of its URLs that responds, bound as `bind_dn`.
+//! One server of a provider, bound as `bind_dn`.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::Arc;
 
 use conclave_ldap::{Compare, Entry, Filter, ResultCode, Scope, Search};
 use tokio::time::Instant;
 
-use super::connection::{Connection, Limits, describe};
+use super::connection::{Connection, Limits, Visit};
 use super::entries::{Person, Unusable, subject_of, with_subject};
+use super::failover::{LAST_RESORT, Purpose};
 use super::{Error, Fault, Step};
 use crate::app::App;
 use crate::app::outbound::Reservation;
 use crate::domain::directory::ExternalName;
-use crate::domain::directory::ldap::{Ldap, LdapUrl};
+use crate::domain::directory::ldap::{Ldap, LdapOptions, LdapUrl, options};
 use crate::domain::federation::Provider;
 use crate::domain::{AccountId, Noun, ProviderUid, Rejection, Timestamp};
 
@@ -21,70 +22,45 @@ pub(super) struct Server<'s> {
     account: AccountId,
     provider: ProviderUid,
     pub(super) ldap: &'s Ldap,
-    url: &'s LdapUrl,
+    pub(super) options: Arc<LdapOptions>,
+    pub(super) url: &'s LdapUrl,
     connection: Connection,
 }
 
-/// The time for connection, TLS and bind, if there is another URL to try.
-const FAILOVER: Duration = Duration::from_secs(2);
-/// The same for the last one.
-const LAST_RESORT: Duration = Duration::from_secs(10);
 /// The most entries that one search names.
 pub(super) const ASKED_AT_ONCE: usize = 50;
 
 impl<'s> Server<'s> {
-    /// Tries the URLs in turn, beginning with the one that responded last.
     pub(super) async fn connect(
         app: &'s App,
         (account, provider): (AccountId, &'s Provider),
-        limits: Limits,
-    ) -> Result<Self, Error> {
-        let (ldap, memory) = (provider.ldap().ok_or(Rejection::NotFound(Noun::Provider))?, &app.ldap_sources);
-        let (count, first) = (ldap.urls.len(), memory.first_url(provider.uid));
-        let mut last = Step::Address.fault("there is no URL");
-        for (tried, url) in ldap.urls.iter().cycle().skip(first).take(count).enumerate() {
-            if limits.deadline <= Instant::now() {
-                break;
-            }
-            let patience = if tried + 1 < count { FAILOVER } else { LAST_RESORT };
-            let deadline = limits.deadline.min(Instant::now() + patience);
-            match Self::connect_to(app, (account, provider), url, Limits { deadline, ..limits }).await {
-                Ok(mut server) => {
-                    server.connection.limits.deadline = limits.deadline;
-                    return Ok(server);
-                }
-                Err(Error::Server(fault)) => last = fault,
-                Err(other @ Error::Cluster(_)) => return Err(other),
-            }
-            memory.pass_over(provider.uid, &ldap.urls, url);
-        }
-        Err(last.into())
-    }
-
-    pub(super) async fn connect_to(
-        app: &'s App,
-        (account, provider): (AccountId, &'s Provider),
         url: &'s LdapUrl,
+        purpose: Purpose,
         limits: Limits,
     ) -> Result<Self, Error> {
         let ldap = provider.ldap().ok_or(Rejection::NotFound(Noun::Provider))?;
-        let password = app.open_provider_secret(account, provider)?;
+        let options = Arc::new(options::of(&app.cluster.view(), account, provider.uid)?);
+
         let opening = async {
             let mut connection =
                 Connection::open(&app.outbound, (account, url), &ldap.ca_certificates, limits).await?;
-            if ldap.bind_dn.is_empty() {
-                return Ok(connection);
-            }
-            if password.expose().is_empty() {
-                return Err(Step::Bind.fault("`bind_password` is not set"));
-            }
-            match connection.bind(&ldap.bind_dn, password.expose()).await? {
-                result if result.code == ResultCode::SUCCESS => Ok(connection),
-                result => Err(Step::Bind.fault(format!("for {}, {}", ldap.bind_dn, describe(&result)))),
-            }
+            app.bind_service_account(&mut connection, (account, provider), url, purpose).await?;
+            Ok(connection)
         };
-        let connection = opening.await.map_err(|fault| at(url, &fault))?;
-        Ok(Self { app, account, provider: provider.uid, ldap, url, connection })
+        match opening.await {
+            Ok(connection) => {
+                Ok(Self { app, account, provider: provider.uid, ldap, options, url, connection })
+            }
+            Err(Error::Server(fault)) => {
+                app.ldap_sources.of(provider.uid).failures.record(url);
+                Err(at(url, &fault).into())
+            }
+            Err(other @ Error::Cluster(_)) => Err(other),
+        }
+    }
+
+    pub(super) const fn set_limits(&mut self, limits: Limits) {
+        self.connection.limits = limits;
     }
 
     pub(super) fn count_as_sync(&mut self) {
@@ -98,9 +74,9 @@ impl<'s> Server<'s> {
         most: u32,
         visit: &mut (dyn FnMut(Result<Person, Unusable>) -> Result<(), Fault> + Send),
     ) -> Result<(), Fault> {
-        let (ldap, now) = (self.ldap, self.now());
-        let search = Search { size_limit: most, ..user_search(ldap, only)? };
-        self.search(search, &mut |entry| visit(Person::read(ldap, entry, now))).await
+        let (ldap, options, now) = (self.ldap, Arc::clone(&self.options), self.now());
+        let search = Search { size_limit: most, ..self.user_search(only)? };
+        self.search(search, &mut |entry| visit(Person::read(ldap, &options, entry, now))).await
     }
 
     /// The first entries that match.
@@ -112,7 +88,6 @@ impl<'s> Server<'s> {
         let mut found = Vec::new();
         let mut keep = |person| {
             found.push(person);
-            found.truncate(most as usize);
             Ok(())
         };
         self.each_person(Some(only), most, &mut keep).await?;
@@ -124,9 +99,9 @@ impl<'s> Server<'s> {
         &mut self,
         subjects: &[&ExternalName],
     ) -> Result<Vec<Person>, Fault> {
-        let (ldap, now) = (self.ldap, self.now());
-        self.find_by_ids(&user_search(ldap, None)?, subjects, &|_, entry| Person::read(ldap, entry, now).ok())
-            .await
+        let (ldap, options, now) = (self.ldap, Arc::clone(&self.options), self.now());
+        let search = self.user_search(None)?;
+        self.find_by_ids(&search, subjects, &|_, entry| Person::read(ldap, &options, entry, now).ok()).await
     }
 
     /// The IDs of the people who have another DN or login by now. Groups that were read meanwhile may name them by the new one.
@@ -181,15 +156,25 @@ impl<'s> Server<'s> {
         Ok(code.is_ok_and(|code| code == ResultCode::INVALID_ATTRIBUTE_SYNTAX))
     }
 
+    pub(super) fn user_search(&self, only: Option<Filter>) -> Result<Search, Fault> {
+        let filter = narrowed(&self.ldap.users_filter, only)?;
+        Ok(Search::new(
+            &self.ldap.users_base,
+            Scope::Subtree,
+            filter,
+            &Person::attributes(self.ldap, &self.options),
+        ))
+    }
+
+    pub(super) async fn read_entry(&mut self, dn: &str, attributes: &[&str]) -> Result<Option<Entry>, Fault> {
+        self.connection.read_entry(dn, attributes).await.map_err(|fault| self.failed(&fault))
+    }
+
     pub(super) fn now(&self) -> Timestamp {
         Timestamp(self.app.cluster.wall_time().0)
     }
 
-    pub(super) async fn search(
-        &mut self,
-        search: Search,
-        visit: &mut (dyn FnMut(Entry) -> Result<(), Fault> + Send),
-    ) -> Result<(), Fault> {
+    pub(super) async fn search(&mut self, search: Search, visit: &mut Visit<'_>) -> Result<(), Fault> {
         self.connection.search(search, visit).await.map_err(|fault| self.failed(&fault))
     }
 
@@ -205,16 +190,11 @@ impl<'s> Server<'s> {
         opened.map_err(|fault| self.failed(&fault))
     }
 
-    /// A replica can accept connections and still serve nothing, so the next request begins with another.
+    /// Names the server in a fault. The next sign-in begins with another.
     pub(super) fn failed(&self, fault: &Fault) -> Fault {
-        self.app.ldap_sources.pass_over(self.provider, &self.ldap.urls, self.url);
+        self.app.ldap_sources.of(self.provider).failures.record(self.url);
         at(self.url, fault)
     }
-}
-
-pub(super) fn user_search(ldap: &Ldap, only: Option<Filter>) -> Result<Search, Fault> {
-    let filter = narrowed(&ldap.users_filter, only)?;
-    Ok(Search::new(&ldap.users_base, Scope::Subtree, filter, &Person::attributes(ldap)))
 }
 
 /// A filter of the settings, and a further condition.

@@ -3,26 +3,30 @@
 //! A user with a password here never causes a request, so an outage does not concern local users.
 
 mod groups;
+mod login;
 mod password;
 
 use std::time::Duration;
 
 use conclave_cluster::state::View;
 
+use self::login::{Lookup, MAX_MATCHES, Route, with_login};
 pub(in crate::app) use self::password::Verdict;
 use super::absence::{AbsenceCheck, Reading};
 use super::connection::Limits;
-use super::entries::{Person, Unusable, with_login, with_login_or_email, with_subject};
+use super::entries::{Person, Unusable, with_subject};
+use super::failover::{Failover, Purpose};
+use super::replication::ServerInfo;
 use super::server::Server;
 use super::writer::{Target, Writer};
 use super::{Error, Step};
 use crate::app::sign_in::Who;
 use crate::app::{App, Failure, Request};
 use crate::auth::password::Password;
-use crate::domain::directory::ldap::{self, Change, Skip};
-use crate::domain::directory::{self, ExternalName};
+use crate::domain::directory::ExternalName;
+use crate::domain::directory::ldap::{self, Change, Skip, UserEntry};
 use crate::domain::federation::{Provider, provider};
-use crate::domain::{AccountId, Rejection, Stored, UserId, account, user};
+use crate::domain::{AccountId, Rejection, Stored, UserId, user};
 
 /// One sign-in at one provider.
 struct SignIn<'s> {
@@ -31,13 +35,11 @@ struct SignIn<'s> {
     provider: &'s Provider,
     request: &'s Request,
     server: Server<'s>,
+    info: ServerInfo,
     writer: Writer<'s>,
     absence: AbsenceCheck,
 }
 
-const MAX_LOGIN_BYTES: usize = 512;
-/// So many entries with one login are ambiguous, even if most are disabled.
-const MAX_MATCHES: u32 = 20;
 /// Enough for a thousand groups.
 const MAX_BYTES: usize = 2 << 20;
 /// What remains of the request's time after the server has had its share.
@@ -59,18 +61,34 @@ impl App {
             return Ok(Verdict::Unknown);
         };
         let mut result = Ok(Verdict::Unknown);
-        for provider in providers_for(view, *account, login)? {
+        let mut is_domain_down = false;
+        let mut failed = Vec::new();
+        for Route { provider, lookup, is_home } in self.route_login(view, *account, login)? {
+            // These would be guesses while the provider that comes first cannot be asked.
+            let is_guess = (is_domain_down && !is_home) || (lookup == Lookup::ImplicitUpn && result.is_err());
+            if is_guess || failed.contains(&provider.value.uid) {
+                continue;
+            }
+
             let _slot = self.ldap_sources.slots.take(*account).ok_or(Failure::SourceUnavailable)?;
             let asking = async {
-                let mut sign_in = SignIn::begin(self, (*account, &provider), request).await?;
-                let verdict = sign_in.with_password(login, password).await;
-                sign_in.finish().await;
-                verdict
+                let mut servers = self.list_servers((*account, &provider.value), request)?;
+                loop {
+                    let mut sign_in =
+                        SignIn::begin(self, (*account, &provider), &mut servers, request).await?;
+                    let verdict = sign_in.with_password(login, lookup, password).await;
+                    sign_in.finish().await;
+                    if let Some(verdict) = servers.settle(verdict)? {
+                        return Ok(verdict);
+                    }
+                }
             };
             match Box::pin(asking).await {
                 Ok(None) => {}
                 Ok(Some(verdict)) => return Ok(verdict),
                 Err(error) => {
+                    is_domain_down |= lookup == Lookup::ExplicitUpn;
+                    failed.push(provider.value.uid);
                     result = Err(self.ldap_failure((*account, &provider.value), error, request).await);
                 }
             }
@@ -97,19 +115,30 @@ impl App {
         };
         let _slot = self.ldap_sources.slots.take(account).ok_or(Failure::SourceUnavailable)?;
         let reading = async {
-            let mut sign_in = SignIn::begin(self, (account, &provider), request).await?;
-            let person = sign_in.refresh(id, &subject).await?;
-            if let Some(person) = &person {
-                sign_in.store_groups(id, person).await?;
+            let mut servers = self.list_servers((account, &provider.value), request)?;
+            loop {
+                let mut sign_in = SignIn::begin(self, (account, &provider), &mut servers, request).await?;
+                let result = sign_in.refresh_with_groups(id, &subject).await;
+                sign_in.finish().await;
+                if let Some(is_enabled) = servers.settle(result)? {
+                    return Ok(is_enabled);
+                }
             }
-            sign_in.finish().await;
-            Ok(person.is_some())
         };
         match Box::pin(reading).await {
             Ok(true) => Ok(()),
             Ok(false) => Err(Failure::Disabled),
             Err(error) => Err(self.ldap_failure((account, &holder), error, request).await),
         }
+    }
+
+    fn list_servers<'f>(
+        &'f self,
+        provider: (AccountId, &'f Provider),
+        request: &Request,
+    ) -> Result<Failover<'f>, Rejection> {
+        let deadline = request.deadline.checked_sub(FOR_THE_RESPONSE).unwrap_or(request.deadline);
+        Failover::new(self, provider, Purpose::SignIn, Limits::new(deadline, MAX_BYTES))
     }
 
     async fn ldap_failure(
@@ -134,14 +163,15 @@ impl<'s> SignIn<'s> {
     async fn begin(
         app: &'s App,
         (account, provider): (AccountId, &'s Stored<Provider>),
+        servers: &mut Failover<'s>,
         request: &'s Request,
     ) -> Result<Self, Error> {
-        let writer = Writer::new(app, (account, provider), Target::SignIn(request));
-        let deadline = request.deadline.checked_sub(FOR_THE_RESPONSE).unwrap_or(request.deadline);
-        let server =
-            Server::connect(app, (account, &provider.value), Limits { deadline, bytes: MAX_BYTES }).await?;
+        let mut writer = Writer::new(app, (account, provider), Target::SignIn(request));
+        let (server, info) = servers.connect().await?;
+        writer.follow(&server, &info, false)?;
+
         let absence = AbsenceCheck::new(writer.start.clone(), (account, provider.value.uid), Reading::SignIn);
-        Ok(Self { app, account, provider: &provider.value, request, server, writer, absence })
+        Ok(Self { app, account, provider: &provider.value, request, server, info, writer, absence })
     }
 
     /// Shows administrators what could not be read.
@@ -154,9 +184,14 @@ impl<'s> SignIn<'s> {
     }
 
     /// `None` if no entry has this login.
-    async fn with_password(&mut self, login: &str, password: &Password) -> Result<Option<Verdict>, Error> {
+    async fn with_password(
+        &mut self,
+        login: &str,
+        lookup: Lookup,
+        password: &Password,
+    ) -> Result<Option<Verdict>, Error> {
         let ldap = self.server.ldap;
-        let found = self.server.find_people(with_login_or_email(ldap, login), MAX_MATCHES).await?;
+        let found = self.find_entries(login, lookup).await?;
         if found.is_empty() {
             return Ok(None);
         }
@@ -173,7 +208,10 @@ impl<'s> SignIn<'s> {
 
         Ok(Some(match enabled.as_slice() {
             [] if is_complete => Verdict::Unknown,
-            [Ok(person)] if is_complete => self.check_password(person, password).await?,
+            [Ok(person)] if is_complete => {
+                self.check_password_version(person)?;
+                self.check_password(person, password).await?
+            }
             [Err(unusable)] if is_complete => self.deny(&unusable.reason).await,
             _ => self.deny("several entries have its login").await,
         }))
@@ -192,14 +230,16 @@ impl<'s> SignIn<'s> {
             }
             match entry {
                 Ok(person) if person.entry.is_disabled => {
-                    self.store(&person).await?;
+                    let skip = self.store(&person).await?;
+                    if skip == Some(Skip::MayBeOutdated) && self.is_active(&person)? {
+                        return Err(self.lagging("shows a user as disabled who has been enabled since"));
+                    }
                 }
                 Err(Unusable { leaver: Some(subject), .. }) => {
                     if let Some(id) =
                         self.writer.read(|rows| ldap::find_user(rows, account, uid, &subject))?
                     {
-                        self.writer.push(Change::MissingUser(id)).await?;
-                        self.writer.flush().await?;
+                        self.disable_missing(id).await?;
                     }
                 }
                 Ok(_) | Err(_) => others.push(entry),
@@ -208,10 +248,64 @@ impl<'s> SignIn<'s> {
         Ok(others)
     }
 
-    async fn store(&mut self, person: &Person) -> Result<Option<Skip>, Failure> {
-        let skip = self.writer.store_user(&person.entry).await?;
-        self.writer.flush().await?;
+    /// A server that has not received a new password yet would accept the old one.
+    fn check_password_version(&mut self, person: &Person) -> Result<(), Error> {
+        let Some(id) = self.user_of(person)? else { return Ok(()) };
+        let account = self.account;
+        let shown = person.entry.password_version;
+        let known = self.writer.read(|rows| ldap::password_version(rows, account, id))?.unwrap_or(shown);
+        if shown == known || shown == UserEntry::UNKNOWN_PASSWORD || known == UserEntry::UNKNOWN_PASSWORD {
+            return Ok(());
+        }
+
+        // Temporary passwords have no order. And the only server of a directory goes back only when it is restored.
+        let is_temporary = [shown, known].contains(&UserEntry::TEMPORARY_PASSWORD);
+        let is_current = self.writer.is_current(&person.entry.subject)?;
+        let has_others = self.server.ldap.urls.len() > 1;
+        let may_be_old =
+            if is_temporary { !is_current } else { shown < known && (has_others || !is_current) };
+        if may_be_old { Err(self.lagging("has not received the newest password of a user")) } else { Ok(()) }
+    }
+
+    /// The next server is asked instead.
+    fn lagging(&self, what: &str) -> Error {
+        Step::Search.fault(format!("{} may lag behind: it {what}", self.server.url)).into()
+    }
+
+    async fn store(&mut self, person: &Person) -> Result<Option<Skip>, Error> {
+        let skip = self.writer.store_user(person).await?;
+        self.flush().await?;
         Ok(skip)
+    }
+
+    async fn disable_missing(&mut self, id: UserId) -> Result<(), Error> {
+        if self.writer.push(Change::MissingUser(id)).await? == Some(Skip::MayBeOutdated) {
+            return Err(self.lagging("lacks a user whom another server has shown"));
+        }
+        self.flush().await
+    }
+
+    async fn flush(&mut self) -> Result<(), Error> {
+        // Most sign-ins change nothing, and are spared the request. A leaver is disabled even if it fails.
+        let mut updated = Ok(());
+        if self.writer.has_changes() {
+            updated = self.writer.update_position(&mut self.server, &self.info).await;
+        }
+        self.writer.flush().await?;
+        Ok(updated?)
+    }
+
+    /// Returns whether the entry is enabled.
+    async fn refresh_with_groups(&mut self, id: UserId, subject: &ExternalName) -> Result<bool, Error> {
+        let Some(person) = self.refresh(id, subject).await? else { return Ok(false) };
+        self.store_groups(id, &person).await?;
+        Ok(true)
+    }
+
+    fn is_active(&mut self, person: &Person) -> Result<bool, Rejection> {
+        let Some(id) = self.user_of(person)? else { return Ok(false) };
+        let account = self.account;
+        Ok(self.writer.read(|rows| user::find(rows, account, id))?.is_some_and(|row| row.value.is_active()))
     }
 
     /// Reads the entry of a linked user, and stores it. Its absence is stored too, unless a sync is held. Returns the entry if it is
@@ -230,10 +324,7 @@ impl<'s> SignIn<'s> {
             }
             None if is_found => {}
             _ if ldap::sync::is_held(&self.writer.start, self.account, self.provider.uid)? => {}
-            Some(Err(_)) | None => {
-                self.writer.push(Change::MissingUser(id)).await?;
-                self.writer.flush().await?;
-            }
+            Some(Err(_)) | None => self.disable_missing(id).await?,
         }
         Ok(None)
     }
@@ -249,24 +340,6 @@ impl<'s> SignIn<'s> {
         self.app.record_provider_failure(self.account, self.provider, &detail, self.request).await;
         Verdict::Unknown
     }
-}
-
-/// The providers that may know this login, ordered by ID.
-fn providers_for(view: &View, account: AccountId, login: &str) -> Result<Vec<Stored<Provider>>, Rejection> {
-    if !(1..=MAX_LOGIN_BYTES).contains(&login.len())
-        || login.contains(char::is_control)
-        || account::open_account(view, account).is_err()
-    {
-        return Ok(Vec::new());
-    }
-    let mut all = provider::list(view, account)?;
-    all.retain(|row| row.value.is_enabled && row.value.ldap().is_some());
-    if let Some(id) = user::find_by_login(view, account, login)?.filter(|_| !all.is_empty()) {
-        let manager = directory::users::manager_of(view, account, id)?;
-        let is_local = has_own_password(view, account, id)?;
-        all.retain(|row| !is_local && manager.is_none_or(|one| one == ldap::directory_id(row.value.uid)));
-    }
-    Ok(all)
 }
 
 fn has_own_password(view: &View, account: AccountId, id: UserId) -> Result<bool, Rejection> {

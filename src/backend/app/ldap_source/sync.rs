@@ -9,26 +9,29 @@
 //! # Why the listing is compared with the rows from its start
 //! A sign-in may store a newer reading meanwhile. Compared with that, the listing would bring back a lost group or an old address.
 
+mod groups;
 mod job;
 mod listing;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use conclave_cluster::state::View;
 use tokio::task::coop::consume_budget;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use self::listing::{Baseline, Listing};
-use super::groups::Flattened;
+use super::connection::Limits;
+use super::failover::{Failover, Purpose};
+use super::mapped::MappedValue;
 use super::writer::{Target, Writer};
 use super::{Error, Fault, Step, shorten};
+use crate::app::outbound::Reservation;
 use crate::app::scans::Scans;
 use crate::app::{App, Failure};
-use crate::domain::directory::ldap::sync::{MAX_SKIPPED, Mode, Report, State, SyncRun};
-use crate::domain::directory::ldap::{self, Change, LdapSourceCommand, Outcome};
+use crate::domain::directory::ldap::sync::{Losses, MAX_NAMED, MAX_SKIPPED, Mode, Report, State, SyncRun};
+use crate::domain::directory::ldap::{self, Change, LdapSourceCommand, Outcome, Skip};
 use crate::domain::federation::Provider;
-use crate::domain::{AccountId, Action, GroupId, Principal, ProviderUid, Rejection, Stored, UserId, group};
+use crate::domain::{AccountId, Action, ProviderUid, Rejection, Stored, UserId, level, user};
 
 /// One sync while it runs.
 struct Run<'r> {
@@ -38,33 +41,47 @@ struct Run<'r> {
     scans: &'r Scans,
     writer: Writer<'r>,
     report: Report,
+    losses: Losses,
+    /// Why it is held, apart from missing users and groups. In sentences.
+    holds: Vec<String>,
+    /// Whether something was not stored because the server may lag.
+    may_lag: bool,
+    /// The IDs of the entries that the server shows otherwise than they were stored.
+    disputed: BTreeSet<String>,
 }
 
 /// Users and groups together.
 const MAX_ENTRIES: usize = 1_000_000;
-/// Fewer members are read at once: a thread for each small group would slow the sync down.
-const MANY_MEMBERS: usize = if cfg!(test) { 2 } else { 1_000 };
+const MAX_BYTES: usize = 1 << 30;
+pub(super) const MAX_READING_TIME: Duration = Duration::from_mins(30);
+const MAY_LAG: &str =
+    "This server may lag behind the one that was read before, so the skipped entries stay as they are.";
 /// The pause before a sync that the cluster has interrupted starts again.
 const PAUSE: Duration = Duration::from_secs(5);
 
 impl App {
     async fn run_sync(&self, account: AccountId, provider: &Stored<Provider>, run: &SyncRun) {
         let finishing = async {
-            let report = Box::new(match self.sync(account, provider, run.mode).await {
-                Ok(report) => report,
+            let (report, losses) = match self.sync(account, provider, run.mode).await {
+                Ok(result) => result,
                 Err(Error::Server(fault)) => failed(fault.to_string()),
                 Err(Error::Cluster(Failure::Internal(what))) => failed(format!("Internal error: {what}.")),
                 Err(Error::Cluster(Failure::Rejected(rejection))) if !is_temporary(&rejection) => {
                     failed(format!("A change was rejected: {rejection}."))
                 }
                 Err(Error::Cluster(failure)) => return Err(failure),
-            });
+            };
             let (id, state, error) = (&provider.value.id, report.state.name(), report.error.as_deref());
             if report.state != State::Done || error.is_some() {
                 tracing::warn!(%account, provider = %id, state, error, "an LDAP sync needs attention");
             }
-            let command =
-                LdapSourceCommand::FinishSync { provider: provider.value.reference(), run: run.id, report };
+
+            let (provider, run, report) = (provider.value.reference(), run.id, Box::new(report));
+            let command = if self.level()? >= level::DOMAIN_CONTROLLERS {
+                LdapSourceCommand::FinishSyncWithLosses { provider, run, report, losses: Box::new(losses) }
+            } else {
+                LdapSourceCommand::FinishSync { provider, run, report }
+            };
             self.execute_as_system(account, Action::LdapSource(command)).await.map(drop)
         };
         if let Err(failure) = finishing.await {
@@ -78,7 +95,7 @@ impl App {
         account: AccountId,
         provider: &Stored<Provider>,
         mode: Mode,
-    ) -> Result<Report, Error> {
+    ) -> Result<(Report, Losses), Error> {
         if !provider.value.is_enabled && !mode.is_dry_run() {
             return Ok(failed("The provider was disabled.".to_owned()));
         }
@@ -91,29 +108,76 @@ impl App {
             Ok((ldap::active_users(&rows, account, uid)?, ldap::linked_groups(&rows, account, uid)?))
         });
         let (users, groups) = scanning.await??;
-        let baseline =
-            Baseline { rows: writer.start.clone(), account, provider: uid, scans, active_users: &users };
-        let mut run = Run { account, provider: uid, mode, scans, writer, report: Report::default() };
+        let baseline = Baseline {
+            rows: writer.start.clone(),
+            account,
+            provider: uid,
+            scans,
+            active_users: &users,
+            groups: &groups,
+        };
+        let mut run = Run {
+            account,
+            provider: uid,
+            mode,
+            scans,
+            writer,
+            report: Report::default(),
+            losses: Losses::default(),
+            holds: Vec::new(),
+            may_lag: false,
+            disputed: BTreeSet::new(),
+        };
 
-        let mut listing = Listing::default();
-        let reading = listing.read(self, &provider.value, mode, &baseline).await;
-        run.writer.flush().await?;
-        if let Err(Error::Server(fault)) = reading {
-            run.disable_leavers(&listing, &users).await?;
-            return Ok(Report { counts: run.writer.counts, ..failed(fault.to_string()) });
-        }
-        let _memory = reading?;
+        let purpose = if mode == Mode::Scheduled { Purpose::Schedule } else { Purpose::Request };
+        let limits = Limits::new(Instant::now() + MAX_READING_TIME, MAX_BYTES);
+        let mut servers = Failover::new(self, (account, &provider.value), purpose, limits)?;
+        let (listing, _memory) = match run.read(&mut servers, &baseline).await {
+            Ok(read) => read,
+            Err(Error::Server(fault)) => {
+                return Ok((Report { counts: run.writer.counts, ..failed(fault.to_string()).0 }, run.losses));
+            }
+            Err(other @ Error::Cluster(_)) => return Err(other),
+        };
 
         let mut kept = run.disable_missing(&listing, &users).await?;
         kept.extend(&listing.moved);
         run.store_users(&listing).await?;
-        let gone = run.store_groups(&listing.groups, groups).await?;
+        let gone = run.store_groups(&listing, &groups).await?;
         run.store_members(&listing, &gone, &kept).await?;
+        run.store_agreement(&listing).await?;
         Ok(run.finish(listing))
     }
 }
 
 impl Run<'_> {
+    /// The listing of the first server that has a complete one. Keep the reservation for as long as the listing.
+    async fn read(
+        &mut self,
+        servers: &mut Failover<'_>,
+        baseline: &Baseline<'_>,
+    ) -> Result<(Listing, Reservation), Error> {
+        loop {
+            let (mut server, info) = servers.connect().await?;
+            server.count_as_sync();
+            self.writer.follow(&server, &info, self.mode.is_confirmed())?;
+
+            let mut listing = Listing::default();
+            let reading = async {
+                listing.read(&mut server, &info, self.mode, baseline).await?;
+                Ok(self.writer.update_position(&mut server, &info).await?)
+            };
+            let result = reading.await;
+            self.writer.flush().await?;
+
+            if servers.settle(result)?.is_some() {
+                listing.diagnose(&mut server, &info).await;
+                return Ok((listing, server.close().await));
+            }
+            self.disable_leavers(&listing, baseline.active_users).await?;
+        }
+    }
+
     /// Does what even an incomplete listing justifies.
     async fn disable_leavers(
         &mut self,
@@ -123,7 +187,7 @@ impl Run<'_> {
         let disabled = listing.disabled_subjects();
         for (subject, id) in active {
             if disabled.contains(subject.as_str()) {
-                self.disable(*id).await?;
+                self.disable_leaver(*id).await?;
             }
         }
         self.writer.flush().await
@@ -140,13 +204,14 @@ impl Run<'_> {
         let mut missing = BTreeSet::new();
         for (subject, id) in listing.missing_users(active).await {
             if disabled.contains(subject.as_str()) {
-                self.disable(*id).await?;
+                self.disable_leaver(*id).await?;
             } else {
                 missing.insert(*id);
             }
         }
 
         self.report.missing = missing.len() as u64;
+        self.losses.missing = missing.iter().copied().take(MAX_NAMED).collect();
         if self.mode.holds(missing.len(), active.len()) {
             self.report.state = State::Held;
             return Ok(missing);
@@ -157,11 +222,28 @@ impl Run<'_> {
         Ok(BTreeSet::new())
     }
 
-    async fn disable(&mut self, id: UserId) -> Result<(), Failure> {
-        if let Some(skip) = self.writer.push(Change::MissingUser(id)).await? {
-            self.skip(&Principal::User(id).to_string(), &skip.to_string());
+    async fn disable_leaver(&mut self, id: UserId) -> Result<(), Failure> {
+        let before = self.writer.counts.users_disabled;
+        self.disable(id).await?;
+        if before < self.writer.counts.users_disabled {
+            self.name_leaver(id);
         }
         Ok(())
+    }
+
+    async fn disable(&mut self, id: UserId) -> Result<(), Failure> {
+        if let Some(skip) = self.writer.push(Change::MissingUser(id)).await? {
+            let account = self.account;
+            let found = self.writer.read(|rows| user::find(rows, account, id))?;
+            self.report_skip(&found.map(|row| row.value.login()).unwrap_or_default(), &skip);
+        }
+        Ok(())
+    }
+
+    fn name_leaver(&mut self, id: UserId) {
+        if self.losses.disabled.len() < MAX_NAMED {
+            self.losses.disabled.push(id);
+        }
     }
 
     async fn store_users(&mut self, listing: &Listing) -> Result<(), Failure> {
@@ -175,8 +257,18 @@ impl Run<'_> {
         let mut skipped = Vec::new();
         for people in [disabled, enabled] {
             for person in people {
-                if self.writer.preview(&person.entry)? != Outcome::default() {
-                    skipped.extend(self.writer.store_user(&person.entry).await?.map(|_| person));
+                let preview = self.writer.preview(person)?;
+                if preview.counts.users_disabled > 0 {
+                    let found = ldap::find_user(
+                        &self.writer.start,
+                        self.account,
+                        self.provider,
+                        &person.entry.subject,
+                    )?;
+                    found.into_iter().for_each(|id| self.name_leaver(id));
+                }
+                if preview != Outcome::default() || person.mapped.contains(&MappedValue::TooLarge) {
+                    skipped.extend(self.writer.store_user(person).await?.map(|_| person));
                 }
                 consume_budget().await;
             }
@@ -185,98 +277,28 @@ impl Run<'_> {
         }
         // A later entry may have freed the name.
         for person in skipped {
-            if let Some(skip) = self.writer.store_user(&person.entry).await? {
-                self.skip(&person.dn, &skip.to_string());
+            if let Some(skip) = self.writer.store_user(person).await? {
+                if matches!(skip, Skip::MayBeOutdated | Skip::StaysDisabled) {
+                    self.disputed.insert(person.entry.subject.to_string());
+                }
+                self.report_skip(&person.dn, &skip);
             }
         }
         self.writer.flush().await
     }
 
-    /// Returns the linked groups whose entries are gone. A held sync leaves them alone.
-    async fn store_groups(
-        &mut self,
-        groups: &[Flattened],
-        linked: Vec<(String, GroupId)>,
-    ) -> Result<BTreeSet<GroupId>, Failure> {
-        self.report.groups = groups.len() as u64;
-        let listed: BTreeSet<&str> =
-            groups.iter().flat_map(|(group, _)| group).map(|group| group.entry.subject.as_str()).collect();
-        let (mut gone, mut filled, mut missing) = (BTreeSet::new(), 0, 0);
-        for (subject, id) in linked {
-            let has_members = !group::members_of(&self.writer.start, self.account, id, None, 1)?.is_empty();
-            filled += usize::from(has_members);
-            if !listed.contains(subject.as_str()) {
-                missing += usize::from(has_members);
-                gone.insert(id);
-            }
-            consume_budget().await;
-        }
-        self.report.missing_groups = missing as u64;
-        if self.report.state == State::Held || self.mode.holds(missing, filled) {
-            self.report.state = State::Held;
-            gone.clear();
-        }
-        let mut skipped = Vec::new();
-        for (group, _) in groups {
-            match group {
-                Ok(group) => skipped.extend(self.writer.store_group(&group.entry).await?.map(|_| group)),
-                Err(unusable) => self.skip(&unusable.dn, &unusable.reason),
-            }
-        }
-        for group in skipped {
-            let account = self.account;
-            let holder =
-                self.writer.read(|rows| group::find_named(rows, account, group.entry.name.as_str()))?;
-            if let Some(id) = holder.map(|row| row.value.id).filter(|id| gone.contains(id)) {
-                self.writer.push(Change::RetireGroup(id)).await?;
-            }
-            if let Some(skip) = self.writer.store_group(&group.entry).await? {
-                self.skip(&group.dn, &skip.to_string());
-            }
-        }
-        self.writer.flush().await?;
-        Ok(gone)
+    /// From now on, this server may change what it agrees with.
+    async fn store_agreement(&mut self, listing: &Listing) -> Result<(), Failure> {
+        let people = listing.people.iter().map(|person| &person.entry.subject);
+        let groups = listing.groups.iter().flat_map(|(group, _)| group).map(|group| &group.entry.subject);
+        let agreed =
+            people.chain(groups).filter(|subject| !self.disputed.contains(subject.as_str())).collect();
+        self.writer.agree(agreed).await
     }
 
-    /// All additions come first: a user who moves between two groups keeps the sessions that both admit.
-    async fn store_members(
-        &mut self,
-        listing: &Listing,
-        gone: &BTreeSet<GroupId>,
-        kept: &BTreeSet<UserId>,
-    ) -> Result<(), Failure> {
-        let (account, uid) = (self.account, self.provider);
-        let mut users = Vec::new();
-        for person in &listing.people {
-            users.push(self.writer.read(|rows| ldap::find_user(rows, account, uid, &person.entry.subject))?);
-            consume_budget().await;
-        }
-        let mut leaving = Vec::new();
-        for (group, people) in &listing.groups {
-            let Ok(group) = group else { continue };
-            let found =
-                self.writer.read(|rows| ldap::find_group(rows, account, uid, &group.entry.subject))?;
-            let Some(id) = found else { continue };
-            let wanted: BTreeSet<UserId> = people.iter().filter_map(|person| *users.get(*person)?).collect();
-            let current = list_members(self.scans, &self.writer.start, account, id).await?;
-            let joining: Vec<UserId> = wanted.difference(&current).copied().collect();
-            if let Some(skip) = self.writer.add_members(id, &joining).await? {
-                self.skip(&group.dn, &format!("a member was left out: {skip}"));
-            }
-            leaving.push((
-                id,
-                current.difference(&wanted).filter(|user| !kept.contains(user)).copied().collect(),
-            ));
-            tokio::task::yield_now().await;
-        }
-        for id in gone {
-            let members = list_members(self.scans, &self.writer.start, account, *id).await?;
-            leaving.push((*id, Vec::from_iter(members)));
-        }
-        for (id, users) in leaving {
-            self.writer.remove_members(id, &users).await?;
-        }
-        self.writer.flush().await
+    fn report_skip(&mut self, dn: &str, skip: &Skip) {
+        self.may_lag |= *skip == Skip::MayBeOutdated;
+        self.skip(dn, &skip.to_string());
     }
 
     fn skip(&mut self, dn: &str, reason: &str) {
@@ -287,39 +309,19 @@ impl Run<'_> {
     }
 
     /// Values that could not be read hold the sync only now, so that they keep no missing user or group from losing access.
-    fn finish(self, listing: Listing) -> Report {
+    fn finish(self, listing: Listing) -> (Report, Losses) {
         let mut report = Report { counts: self.writer.counts, ..self.report };
-        let mut sentences = listing.warnings;
-        if report.state == State::Held {
-            sentences.insert(0, format!("{}.", report.missing_text()));
-        } else if listing.needs_confirmation {
+        let mut sentences =
+            Vec::from_iter((report.state == State::Held).then(|| format!("{}.", report.missing_text())));
+        sentences.extend(self.holds);
+        sentences.extend(self.may_lag.then(|| MAY_LAG.to_owned()));
+        if !sentences.is_empty() || listing.needs_confirmation {
             report.state = State::Held;
         }
-        Report { error: (!sentences.is_empty()).then(|| sentences.join(" ")), ..report }
+
+        sentences.extend(listing.warnings);
+        (Report { error: (!sentences.is_empty()).then(|| sentences.join(" ")), ..report }, self.losses)
     }
-}
-
-async fn list_members(
-    scans: &Scans,
-    rows: &View,
-    account: AccountId,
-    id: GroupId,
-) -> Result<BTreeSet<UserId>, Failure> {
-    let first = group::members_of(rows, account, id, None, MANY_MEMBERS)?;
-    if first.len() < MANY_MEMBERS {
-        return Ok(select_users(first));
-    }
-
-    let rows = rows.clone();
-    let read_all = move || group::members_of(&rows, account, id, None, usize::MAX).map(select_users);
-    Ok(scans.run(account, read_all).await??)
-}
-
-fn select_users(members: Vec<Principal>) -> BTreeSet<UserId> {
-    members
-        .into_iter()
-        .filter_map(|one| if let Principal::User(user) = one { Some(user) } else { None })
-        .collect()
 }
 
 /// Call this before an entry is added to `count` others.
@@ -335,62 +337,6 @@ const fn is_temporary(rejection: &Rejection) -> bool {
     matches!(rejection, Rejection::PreconditionFailed { .. } | Rejection::RevocationPending)
 }
 
-fn failed(error: String) -> Report {
-    Report { state: State::Failed, error: Some(error), ..Report::default() }
-}
-
-#[cfg(test)]
-mod tests {
-    use conclave_cluster::state::State;
-    use futures_util::FutureExt;
-    use uuid::Uuid;
-
-    use super::*;
-    use crate::domain::account::NewAccount;
-    use crate::domain::group::{GroupCommand, NewGroup};
-    use crate::domain::key::{KeyAlgorithm, NewSigningKey};
-    use crate::domain::level::LEVEL;
-    use crate::domain::user::NewUser;
-    use crate::domain::{Email, Label, PasswordHash, Sealed};
-    use crate::replica::testing::apply;
-
-    fn new_user(number: u128) -> NewUser {
-        NewUser {
-            id: UserId::new(Uuid::from_u128(number)),
-            name: None,
-            email: Email::parse(&format!("u{number}@x.example")).ok(),
-            first_name: None,
-            last_name: None,
-            password: PasswordHash::new("hash".to_owned()),
-            roles: Vec::new(),
-        }
-    }
-
-    #[tokio::test]
-    async fn only_a_large_group_is_read_as_a_scan() {
-        let account = AccountId::parse("100000000001").unwrap();
-        let group = GroupId::new(Uuid::from_u128(100));
-        let private = Sealed::new(Vec::new());
-        let key =
-            NewSigningKey { id: "k".to_owned(), algorithm: KeyAlgorithm::EdDsa, public: Vec::new(), private };
-        let new = NewGroup { id: group, name: Label::parse("staff").unwrap(), description: None };
-        let mut state = State::default();
-        apply(&mut state, AccountId::CLUSTER, Action::RaiseLevel { to: LEVEL });
-        apply(&mut state, account, Action::CreateAccount(NewAccount { root: new_user(1), key }));
-        apply(&mut state, account, Action::Group(GroupCommand::Create(new)));
-
-        let busy = Scans::new(0, 0);
-        let mut members = BTreeSet::new();
-        for user in (2..5).map(new_user) {
-            let member = Principal::User(user.id);
-            members.insert(user.id);
-            apply(&mut state, account, Action::CreateUser(user));
-            apply(&mut state, account, Action::Group(GroupCommand::AddMember { group, member }));
-
-            let rows = state.view();
-            let waits = list_members(&busy, &rows, account, group).now_or_never().is_none();
-            assert_eq!(waits, members.len() >= MANY_MEMBERS);
-            assert_eq!(list_members(&Scans::new(1, 1), &rows, account, group).await.unwrap(), members);
-        }
-    }
+fn failed(error: String) -> (Report, Losses) {
+    (Report { state: State::Failed, error: Some(error), ..Report::default() }, Losses::default())
 }

@@ -34,6 +34,9 @@ use crate::directory::Directory;
 use crate::directory::activity::Activity;
 use crate::directory::groups::ManagedGroup;
 use crate::directory::ldap::LdapOptions;
+use crate::directory::ldap::bind_failure::BindFailure;
+use crate::directory::ldap::details::DirectoryEndDate;
+use crate::directory::ldap::replica::Evidence;
 use crate::directory::ldap::sync::{Losses, SyncRun};
 use crate::directory::leavers::Leaver;
 use crate::directory::users::ManagedUser;
@@ -330,6 +333,12 @@ tables! {
     LDAP_OPTIONS: LdapOptions = 0x10e, since DOMAIN_CONTROLLERS, restore KeepCurrent, times none;
     /// By provider UID. It belongs to the report in `LDAP_SYNC`.
     LDAP_LOSSES: Losses = 0x10f, since DOMAIN_CONTROLLERS, restore OnlyCurrent, times dropped;
+    /// By the ID that the identity of the entry has, or would have.
+    LDAP_EVIDENCE: Evidence = 0x110, since DOMAIN_CONTROLLERS, restore KeepCurrent, times none;
+    /// By provider UID.
+    LDAP_BIND_FAILURE: BindFailure = 0x111, since DOMAIN_CONTROLLERS, restore OnlyCurrent, times dropped;
+    /// By user ID.
+    LDAP_END_DATE: DirectoryEndDate = 0x11f, since DOMAIN_CONTROLLERS, restore KeepCurrent, times shift;
     /// By principal, then role.
     MEMBERSHIP: Membership = 0x40, since FIRST, restore FromBackup, times shift;
     /// By role, NUL, principal.

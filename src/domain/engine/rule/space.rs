@@ -324,9 +324,14 @@ impl LdapSourceCommand {
     fn frees_space(&self) -> bool {
         match self {
             // Only a sync finds the leavers.
-            Self::ScheduleSync { .. } | Self::FinishSync { .. } => true,
+            Self::ScheduleSync { .. }
+            | Self::FinishSync { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. } => true,
             Self::RequestSync { is_dry_run, .. } => !is_dry_run,
-            Self::Store { changes, .. } => changes.iter().all(Change::frees_space),
+            Self::Store { changes, .. } | Self::StoreFrom { changes, .. } => {
+                changes.iter().all(Change::frees_space)
+            }
             Self::MigratePassword { .. } => false,
         }
     }
@@ -334,11 +339,7 @@ impl LdapSourceCommand {
 
 impl Change {
     fn frees_space(&self) -> bool {
-        match self {
-            Self::MissingUser(_) | Self::RemoveMembers { .. } => true,
-            Self::Group { .. } | Self::RetireGroup(_) | Self::AddMembers { .. } => false,
-            Self::User { entry, .. } => entry.is_disabled,
-        }
+        self.disables() || matches!(self, Self::RemoveMembers { .. })
     }
 }
 

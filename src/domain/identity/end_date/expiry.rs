@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Expiring, Pending, store};
+use crate::directory::ldap;
 use crate::rows::tables;
 use crate::user::{self, UserStatus};
 use crate::{
@@ -69,6 +70,12 @@ pub(super) fn expire(context: &mut Context<'_>, principals: &[Principal]) -> Res
 fn apply(context: &mut Context<'_>, Pending { of, at }: Pending) -> Result<(), Rejection> {
     store::forget(context, of)?;
     if !of.exists(context.rows, context.account)? {
+        return Ok(());
+    }
+
+    if let Expiring::User(id) = of
+        && ldap::details::expire(context, id, at)?
+    {
         return Ok(());
     }
 

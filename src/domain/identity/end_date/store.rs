@@ -17,15 +17,15 @@ pub(super) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestam
     note_work(context.rows, context.account)
 }
 
-/// Gives a user the date of an earlier user of the same person, or that of an invitation.
-pub(crate) fn inherit(
+/// Gives a user the date of an earlier user of the same person, that of an invitation, or that of an LDAP entry.
+pub(crate) fn assign(
     context: &mut Context<'_>,
     id: UserId,
-    date: Timestamp,
+    date: Option<Timestamp>,
     cause: &'static str,
 ) -> Result<(), Rejection> {
     let before = audit::facts_of(context, Audited::UserEndDate(id))?;
-    set(context, Expiring::User(id), Some(date))?;
+    set(context, Expiring::User(id), date)?;
     user::touch(context, id)?;
     let after = audit::facts_of(context, Audited::UserEndDate(id))?;
 

@@ -49,6 +49,11 @@ impl Attributes {
         members
     }
 
+    /// The key must need no escape in JSON.
+    pub fn has(&self, key: &str) -> bool {
+        self.members().iter().any(|(name, _)| *name == key)
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0 == EMPTY
     }
@@ -147,7 +152,7 @@ pub(super) fn set(
     if of(context.rows, context.account, user)? == *attributes {
         return Ok(Reply::Changed(false));
     }
-    directory::guard::user(context, user)?;
+    directory::guard::attributes(context, user, attributes)?;
     replace(context, user, attributes)?;
     Ok(Reply::Changed(true))
 }

@@ -121,7 +121,7 @@ fn give_date(context: &mut Context<'_>, user: UserId, date: Option<Timestamp>) -
     if end_date::of_user(context.rows, context.account, user)? == Some(date) {
         return Ok(());
     }
-    end_date::inherit(context, user, date, BY_INVITATION)
+    end_date::assign(context, user, Some(date), BY_INVITATION)
 }
 
 /// At most `limit` valid invitations that follow `after`, the oldest first.

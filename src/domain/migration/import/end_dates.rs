@@ -134,7 +134,7 @@ impl Step<'_> {
             return Ok(());
         }
 
-        end_date::inherit(&mut self.context, id, date, BY_IMPORT)?;
+        end_date::assign(&mut self.context, id, Some(date), BY_IMPORT)?;
         self.remember_date(Expiring::User(id), Some(date))
     }
 

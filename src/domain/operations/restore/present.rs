@@ -19,6 +19,7 @@ use crate::binding::Validity;
 use crate::credential::machine::MachineAuthors;
 use crate::credential::origin::Authors;
 use crate::directory::Directory;
+use crate::directory::ldap::details::DirectoryEndDate;
 use crate::effective::Granted;
 use crate::factor::{Factor, FactorKind, FailedAttempts, TOTP_STEP, Totp};
 use crate::federation::{Identity, Provider};
@@ -226,6 +227,7 @@ has_times! {
     };
     ReviewSettings { due_at } but { name, applications, groups, administrators, undecided };
     User { created_at, updated_at } but { id, is_root, name, email, first_name, last_name, status, epoch };
+    DirectoryEndDate { date, displaced } but {};
     PasswordSource { until } but { kind, url, client_id, client_secret };
     Password { set_at } but { hash, previous };
     MachineAuthors { tokens_until } but { by_credential, of_tokens };

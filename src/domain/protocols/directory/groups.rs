@@ -104,5 +104,9 @@ pub(crate) fn set_managed(
     if let Some(new) = new {
         tables::DIRECTORY_INDEX.put(rows, account, &entry(new), &())?;
     }
-    tables::MANAGED_GROUP.set(rows, account, key, new)
+    tables::MANAGED_GROUP.set(rows, account, key, new)?;
+
+    let unlinked = before.filter(|before| new.is_none_or(|new| entry(new) != entry(before)));
+    unlinked
+        .map_or(Ok(()), |row| super::ldap::replica::forget(context, row.directory, row.external_id.as_ref()))
 }

@@ -2,13 +2,19 @@
 //!
 //! Callers check only real changes, because some clients send all fields to change one.
 
-use super::{groups, is_one, users};
+use super::{groups, is_one, ldap, users};
 use crate::authority::Caller;
+use crate::user::attributes::Attributes;
 use crate::{Context, GroupId, Principal, Rejection, UserId};
 
-/// For a change of the names, the email address or the attributes of a user.
+/// For a change of the names or the email address of a user.
 pub(crate) fn user(context: &Context<'_>, id: UserId) -> Result<(), Rejection> {
     users::managed(context.rows, context.account, id)?.map_or(Ok(()), |_| Err(Rejection::ManagedElsewhere))
+}
+
+/// For a change of the attributes of a user.
+pub(crate) fn attributes(context: &Context<'_>, id: UserId, new: &Attributes) -> Result<(), Rejection> {
+    if ldap::details::may_edit_attributes(context, id, new)? { Ok(()) } else { user(context, id) }
 }
 
 /// For a change of the name or the members of a group.

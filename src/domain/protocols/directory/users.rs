@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ExternalName, exists, index, leavers};
+use super::{ExternalName, exists, index, ldap, leavers};
 use crate::rows::tables;
 use crate::user::attributes::{self, Attributes};
 use crate::user::{self, User, UserStatus};
@@ -128,6 +128,7 @@ pub(crate) fn revision(rows: &dyn Read, account: AccountId, id: UserId) -> Optio
 
 /// Deletes what directories know of a deleted user.
 pub(crate) fn forget(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
+    ldap::details::user_deleted(context, id)?;
     leavers::user_deleted(context, id)?;
     tables::LDAP_PASSWORD_VERSION.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
     set_managed(context, id, None)
@@ -186,5 +187,13 @@ pub(super) fn set_managed(
         tables::DIRECTORY_INDEX.put(rows, account, &entry(new), &())?;
         tables::MANAGED_USER_NAME.put(rows, account, new.user_name.folded().as_bytes(), &id)?;
     }
-    tables::MANAGED_USER.set(rows, account, key, new)
+    tables::MANAGED_USER.set(rows, account, key, new)?;
+
+    if let Some(before) = before.filter(|before| new.is_none_or(|new| entry(new) != entry(before))) {
+        ldap::details::forget(context, id)?;
+        if !leavers::was_deleted(context.rows, account, id)? {
+            ldap::replica::forget(context, before.directory, before.external_id.as_ref())?;
+        }
+    }
+    Ok(())
 }

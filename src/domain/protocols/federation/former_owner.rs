@@ -80,7 +80,7 @@ pub(super) fn pass_on_date(
         if date <= context.at {
             return Err(Denial::EndDatePassed.into());
         }
-        end_date::inherit(context, user, date, BY_IDENTITY)?;
+        end_date::assign(context, user, Some(date), BY_IDENTITY)?;
     }
     forget(context, provider, id)
 }

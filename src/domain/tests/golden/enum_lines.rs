@@ -120,6 +120,7 @@ fn access_lines(text: &mut String) {
     variants_of("Provision", &directories::provisions(), text);
     variants_of("LdapSourceCommand", &ldap_sources::commands(), text);
     variants_of("LdapChange", &ldap_sources::changes(), text);
+    variants_of("LdapExpiry", &ldap_sources::expiries(), text);
     variants_of("LdapPreset", &crate::directory::ldap::Preset::ALL, text);
     variants_of("LdapAttribute", &crate::directory::ldap::Attribute::ALL, text);
     variants_of("LdapSyncMode", &ldap_sources::MODES, text);

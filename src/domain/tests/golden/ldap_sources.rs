@@ -3,11 +3,15 @@
 use super::federation::reference;
 use super::samples::{at, email, group, label, password, sealed, user};
 use crate::directory::ExternalName;
+use crate::directory::ldap::bind_failure::BindFailure;
+use crate::directory::ldap::details::{DirectoryEndDate, Expiry, UserDetails};
+use crate::directory::ldap::replica::{Counter, Evidence, Replica, ReplicaId};
 use crate::directory::ldap::sync::{Mode, Report, State, SyncRun};
 use crate::directory::ldap::{
     Attribute, Change, Counts, GroupEntry, Ldap, LdapChanges, LdapProof, LdapSourceCommand, LdapUrl, Preset,
     UserEntry,
 };
+use crate::user::attributes::Attributes;
 
 pub(super) const MODES: [Mode; 5] =
     [Mode::Scheduled, Mode::Requested, Mode::Confirmed, Mode::DryRun, Mode::ConfirmedDryRun];
@@ -24,6 +28,28 @@ pub(super) fn commands() -> Vec<LdapSourceCommand> {
         },
         LdapSourceCommand::FinishSync { provider: reference(), run: 300, report: Box::new(report()) },
         LdapSourceCommand::MigratePassword { provider: reference(), proof: proof(), password: password() },
+        LdapSourceCommand::StoreFrom {
+            provider: reference(),
+            read_at: at(),
+            replica: Box::new(replica()),
+            changes: vec![Change::MissingUser(user())],
+        },
+        LdapSourceCommand::FinishSyncWithLosses {
+            provider: reference(),
+            run: 300,
+            report: Box::new(report()),
+            losses: Box::new(crate::directory::ldap::sync::Losses {
+                disabled: vec![user()],
+                missing: Vec::new(),
+                groups: vec![(group(), 300)],
+            }),
+        },
+        LdapSourceCommand::RecordBind {
+            provider: reference(),
+            settings_at: at(),
+            url: url(),
+            rejection: Some("text".to_owned()),
+        },
     ]
 }
 
@@ -38,14 +64,54 @@ pub(super) fn changes() -> Vec<Change> {
         is_disabled: true,
         password_version: 300,
     };
+    let attributes = Attributes::new(r#"{"a":"b"}"#.to_owned()).unwrap();
+    let details = UserDetails {
+        changed_at: 300,
+        expiry: Expiry::At(at()),
+        attributes,
+        deleted_keys: vec!["c".to_owned()],
+    };
     vec![
-        Change::User { new_id: user(), entry },
+        Change::User { new_id: user(), entry: entry.clone() },
         Change::MissingUser(user()),
         Change::Group { new_id: group(), entry: GroupEntry { subject: text("7"), name: label() } },
         Change::RetireGroup(group()),
         Change::AddMembers { group: group(), users: vec![user()] },
         Change::RemoveMembers { group: group(), users: vec![user()] },
+        Change::UserWithDetails { new_id: user(), entry, details },
+        Change::Agreement(vec![text("7")]),
     ]
+}
+
+pub(super) fn expiries() -> [Expiry; 3] {
+    [Expiry::Unknown, Expiry::Never, Expiry::At(at())]
+}
+
+pub(super) fn evidence() -> Evidence {
+    Evidence { shown_by: vec![replica().id], position: replica().position, enabled_at: 300 }
+}
+
+pub(super) fn bind_failure() -> BindFailure {
+    BindFailure {
+        settings_at: at(),
+        urls: vec![url()],
+        attempts: 300,
+        last_at: at(),
+        detail: "text".to_owned(),
+    }
+}
+
+pub(super) fn end_date() -> DirectoryEndDate {
+    DirectoryEndDate { date: at(), displaced: Some(at()) }
+}
+
+fn url() -> LdapUrl {
+    LdapUrl::parse("ldaps://dc").unwrap()
+}
+
+fn replica() -> Replica {
+    let [received, position] = [1, 2].map(|origin| vec![Counter { origin, number: 300 }]);
+    Replica { id: ReplicaId::new(&url(), 2), received, position, revision: 3, is_confirmed: true }
 }
 
 pub(super) fn settings_changes() -> LdapChanges {

@@ -218,6 +218,9 @@ pub(super) fn lines(text: &mut String) {
         DELETED_LEAVER(b"id") = sample::service();
         LDAP_SYNC(b"id") = ldap_sources::run();
         LDAP_PASSWORD_VERSION(b"id") = 300;
+        LDAP_EVIDENCE(b"id") = ldap_sources::evidence();
+        LDAP_BIND_FAILURE(b"id") = ldap_sources::bind_failure();
+        LDAP_END_DATE(b"id") = ldap_sources::end_date();
         PROVIDER(b"id") = federation::provider();
         PROVIDER_STATE(b"id") = federation::state();
         PROVIDER_SWEEP(b"id") = federation::sweep();

@@ -137,6 +137,8 @@ fn ended_by_ldap(world: &World, provider: ProviderUid, change: &Change) -> Vec<A
         | Change::MissingUser(_)
         | Change::Group { .. }
         | Change::RetireGroup(_)
+        | Change::UserWithDetails { .. }
+        | Change::Agreement(_)
         | Change::AddMembers { .. } => Vec::new(),
     }
 }

@@ -15,11 +15,12 @@ impl SignIn<'_> {
     /// groups keeps the sessions that both admit.
     pub(super) async fn store_groups(&mut self, id: UserId, person: &Person) -> Result<(), Error> {
         let (account, uid) = (self.account, self.provider.uid);
-        let listed = self.server.groups_of(person).await?;
+        let listed = self.server.groups_of(&self.info, person).await?;
+        let subjects = listed.iter().map(|group| group.entry.subject.as_str()).collect();
         for group in &listed {
-            self.writer.store_group(&group.entry).await?;
+            self.writer.store_namesake(group, &subjects).await?;
         }
-        self.writer.flush().await?;
+        self.flush().await?;
 
         let mut wanted = BTreeSet::new();
         for group in &listed {
@@ -35,12 +36,13 @@ impl SignIn<'_> {
 
         let subjects: Vec<&ExternalName> = unlisted.values().collect();
         let kept = self.find_unread_groups(person, &subjects).await?;
+        let held = ldap::sync::held_groups(&self.writer.start, account, uid)?;
         for (group, subject) in &unlisted {
-            if !kept.contains(subject) {
+            if !kept.contains(subject) && !held.contains(group) {
                 self.writer.remove_members(*group, &[id]).await?;
             }
         }
-        Ok(self.writer.flush().await?)
+        self.flush().await
     }
 
     /// The user's groups of this provider, each with the ID of its entry.
@@ -74,7 +76,7 @@ impl SignIn<'_> {
             .await?;
         let unread: Vec<_> =
             departures.iter().filter(|one| !one.people.is_empty()).map(|one| one.group).collect();
-        let around = self.server.groups_around(&unread).await?;
+        let around = self.server.groups_around(&self.info, &unread).await?;
         let mut kept: Vec<_> = around.into_iter().map(|group| group.entry.subject).collect();
 
         let mut missing = unlisted.to_vec();

@@ -40,7 +40,7 @@ impl SignIn<'_> {
                 return Ok(Verdict::Wrong(known));
             }
         } else if let Some(skip @ (Skip::NotCreated | Skip::DomainNotAllowed | Skip::Ended(_))) =
-            self.writer.preview(&person.entry)?.skip
+            self.writer.preview(person)?.skip
         {
             // No lockout here would ever protect this entry from guesses.
             return Ok(self.deny(&skip.to_string()).await);

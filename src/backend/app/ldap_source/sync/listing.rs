@@ -1,26 +1,23 @@
 //! Reads everything that a sync needs from the server.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use conclave_cluster::state::View;
 use tokio::task::coop::consume_budget;
-use tokio::time::Instant;
 
-use super::{check_count, list_members};
+use super::check_count;
+use super::groups::list_members;
+use crate::app::Failure;
 use crate::app::ldap_source::Error;
 use crate::app::ldap_source::absence::{AbsenceCheck, Departures, Reading, describe_blind_spots};
-use crate::app::ldap_source::connection::Limits;
 use crate::app::ldap_source::entries::{Person, Unusable};
-use crate::app::ldap_source::groups::{Flattened, Group};
+use crate::app::ldap_source::groups::{DnKey, Flattened, Group};
+use crate::app::ldap_source::replication::ServerInfo;
 use crate::app::ldap_source::server::Server;
-use crate::app::outbound::Reservation;
 use crate::app::scans::Scans;
-use crate::app::{App, Failure};
 use crate::domain::directory::ldap::sync::Mode;
 use crate::domain::directory::{ExternalName, ldap};
-use crate::domain::federation::Provider;
-use crate::domain::{AccountId, ProviderUid, Rejection, UserId};
+use crate::domain::{AccountId, GroupId, ProviderUid, Rejection, UserId, group};
 
 /// All that the server has listed, with the stored values in place of those that could not be read.
 #[derive(Default)]
@@ -30,6 +27,10 @@ pub(super) struct Listing {
     pub(super) groups: Vec<Flattened>,
     /// The users who were moved or renamed during the reading, so that groups name them otherwise than `people` does.
     pub(super) moved: BTreeSet<UserId>,
+    /// The groups that exist, although they were on no page.
+    pub(super) overlooked: Vec<Group>,
+    /// The members of groups that are neither listed people nor listed groups.
+    unknown_members: BTreeSet<DnKey>,
     /// What could not be read, in sentences.
     pub(super) warnings: Vec<String>,
     pub(super) needs_confirmation: bool,
@@ -43,38 +44,42 @@ pub(super) struct Baseline<'b> {
     pub(super) scans: &'b Scans,
     /// Each with the ID of its entry.
     pub(super) active_users: &'b [(String, UserId)],
+    pub(super) groups: &'b [(String, GroupId)],
 }
 
-const MAX_BYTES: usize = 1 << 30;
-const MAX_READING_TIME: Duration = Duration::from_mins(30);
+/// The most people whose lost memberships are looked up again. Each takes a few searches.
+const MAX_CONFIRMED: usize = 2_000;
 
 impl Listing {
-    /// After an error, the listing has what was read until then. Keep the result for as long as the listing.
+    /// After an error, the listing has what was read until then.
     pub(super) async fn read(
         &mut self,
-        app: &App,
-        provider: &Provider,
+        server: &mut Server<'_>,
+        info: &ServerInfo,
         mode: Mode,
         baseline: &Baseline<'_>,
-    ) -> Result<Reservation, Error> {
-        let limits = Limits { deadline: Instant::now() + MAX_READING_TIME, bytes: MAX_BYTES };
-        let mut server = Server::connect(app, (baseline.account, provider), limits).await?;
-        server.count_as_sync();
-
+    ) -> Result<(), Error> {
         let source = (baseline.account, baseline.provider);
         let mut check = AbsenceCheck::new(baseline.rows.clone(), source, Reading::Sync(mode));
 
-        self.read_people(&mut server, mode, baseline).await?;
-        check.complete_people(&mut server, &mut self.people).await?;
-        self.read_groups(&mut server, &mut check, baseline).await?;
-        // Only a diagnosis, so it comes last, and its failure does not fail the sync.
-        let blind_spots = describe_blind_spots(&mut server, &self.people)
-            .await
-            .unwrap_or_else(|fault| Some(format!("The check for hidden attributes failed: {fault}")));
+        self.read_people(server, mode, baseline).await?;
+        check.complete_people(server, &mut self.people).await?;
+        self.read_groups(server, info, &mut check, baseline).await?;
 
         self.needs_confirmation = check.needs_confirmation;
-        self.warnings = check.warnings.into_iter().chain(blind_spots).collect();
-        Ok(server.close().await)
+        self.warnings = check.warnings;
+        Ok(())
+    }
+
+    /// Call this last: its failure does not fail the sync, but may end the connection.
+    pub(super) async fn diagnose(&mut self, server: &mut Server<'_>, info: &ServerInfo) {
+        let blind_spots = describe_blind_spots(server, &self.people)
+            .await
+            .unwrap_or_else(|fault| Some(format!("The check for hidden attributes failed: {fault}")));
+        self.warnings.extend(blind_spots);
+
+        // The service account need not be allowed to search outside the bases.
+        self.warnings.extend(server.describe_unsynced(info, &self.unknown_members).await.unwrap_or_default());
     }
 
     /// The active users who have no usable entry.
@@ -136,12 +141,17 @@ impl Listing {
     async fn read_groups(
         &mut self,
         server: &mut Server<'_>,
+        info: &ServerInfo,
         check: &mut AbsenceCheck,
         baseline: &Baseline<'_>,
     ) -> Result<(), Error> {
-        let (groups, mut tree) = server.read_groups(&self.people).await?;
+        let (groups, mut tree) = server.read_groups(info, &self.people).await?;
         if groups.is_empty() {
             return Ok(());
+        }
+        self.overlooked = baseline.find_overlooked(server, &groups).await?;
+        if !server.options.follows_all_nesting {
+            self.unknown_members = tree.list_unknown(0);
         }
         let positions = baseline.locate_users(&self.people).await?;
 
@@ -165,30 +175,35 @@ impl Listing {
             tree.add_people(position, staying.people);
         }
 
-        self.groups = groups.into_iter().zip(tree.flatten().await?).collect();
-        self.find_moved(server, &positions, baseline).await
+        let members = tree.flatten(groups.len()).await?;
+        self.groups = groups.into_iter().zip(members).collect();
+        self.confirm_removals(server, info, &positions, baseline).await
     }
 
-    /// Reads the entries of those who would lose a group again.
-    async fn find_moved(
+    /// Looks up those again who would lose a group. They may have been moved during the reading, or the list of members has shifted
+    /// between two of its ranges.
+    async fn confirm_removals(
         &mut self,
         server: &mut Server<'_>,
+        info: &ServerInfo,
         positions: &BTreeMap<UserId, usize>,
         baseline: &Baseline<'_>,
     ) -> Result<(), Error> {
-        let mut leaving = BTreeSet::new();
-        for (group, members) in &self.groups {
+        // The groups that each person would lose, both by their positions.
+        let mut losses = BTreeMap::<usize, Vec<usize>>::new();
+        for (position, (group, members)) in self.groups.iter().enumerate() {
             let Ok(group) = group else { continue };
             let mut people = baseline.locate_members(group, positions).await?;
             for person in members {
                 people.remove(person);
             }
-            leaving.extend(people);
+            for person in people {
+                losses.entry(person).or_default().push(position);
+            }
             tokio::task::yield_now().await;
         }
 
-        let leaving: Vec<&Person> =
-            leaving.iter().filter_map(|position| self.people.get(*position)).collect();
+        let leaving: Vec<&Person> = losses.keys().filter_map(|position| self.people.get(*position)).collect();
         for subject in server.find_moved(&leaving).await? {
             self.moved.extend(ldap::find_user(
                 &baseline.rows,
@@ -197,11 +212,40 @@ impl Listing {
                 &subject,
             )?);
         }
+
+        for (person, (at, lost)) in leaving.into_iter().zip(losses).take(MAX_CONFIRMED) {
+            let current = server.groups_of(info, person).await?;
+            for position in lost {
+                if let Some((Ok(group), members)) = self.groups.get_mut(position)
+                    && current.iter().any(|one| one.entry.subject == group.entry.subject)
+                {
+                    members.push(at);
+                }
+            }
+        }
         Ok(())
     }
 }
 
 impl Baseline<'_> {
+    /// A group that is moved between two pages can be on neither.
+    async fn find_overlooked(
+        &self,
+        server: &mut Server<'_>,
+        listed: &[Result<Group, Unusable>],
+    ) -> Result<Vec<Group>, Error> {
+        let listed: BTreeSet<&str> =
+            listed.iter().flatten().map(|group| group.entry.subject.as_str()).collect();
+        let mut missing = Vec::new();
+        for (subject, id) in self.groups.iter().filter(|(subject, _)| !listed.contains(subject.as_str())) {
+            if !group::members_of(&self.rows, self.account, *id, None, 1)?.is_empty() {
+                missing.extend(ExternalName::parse("id", subject).ok());
+            }
+            consume_budget().await;
+        }
+        Ok(server.find_groups(&Vec::from_iter(&missing)).await?)
+    }
+
     /// The position of each linked user's entry.
     async fn locate_users(&self, people: &[Person]) -> Result<BTreeMap<UserId, usize>, Rejection> {
         let mut positions = BTreeMap::new();

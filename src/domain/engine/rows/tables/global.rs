@@ -6,7 +6,7 @@ use crate::mail::server::{MailServer, OAuthClient};
 use crate::openid::Base;
 use crate::operator::Rights;
 use crate::restore::{Progress, Restore, RestorePart, Terms};
-use crate::rows::{GlobalTable, JoinToken, Node, NodeAuthority, tag};
+use crate::rows::{GlobalTable, JoinToken, Node, NodeAuthority};
 use crate::sign_up::SignUp;
 use crate::slug::Slug;
 use crate::tenant_token::{TenantToken, TenantTokenId, TokenUsage};

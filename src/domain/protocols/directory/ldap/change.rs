@@ -2,10 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::details::UserDetails;
 use super::groups::{self, GroupEntry};
+use super::replica::Replica;
 use super::users::{self, UserEntry};
 use crate::authority::{Caller, administrators};
-use crate::directory::{self, Directory};
+use crate::directory::{self, Directory, ExternalName};
 use crate::effective::{self, Grantor};
 use crate::federation::Provider;
 use crate::federation::former_owner::EndedSubject;
@@ -38,6 +40,14 @@ pub enum Change {
         group: GroupId,
         users: Vec<UserId>,
     },
+    /// The same as `User`, with attributes and an end date.
+    UserWithDetails {
+        new_id: UserId,
+        entry: UserEntry,
+        details: UserDetails,
+    },
+    /// The server shows these users and groups exactly as they are stored: see [`super::replica`].
+    Agreement(Vec<ExternalName>),
 }
 
 /// What changes have done.
@@ -57,6 +67,8 @@ pub struct Counts {
 pub struct Outcome {
     pub counts: Counts,
     pub skip: Option<Skip>,
+    /// Whether an agreement was stored, which `counts` does not show.
+    pub is_agreed: bool,
 }
 
 /// Why an entry was not stored.
@@ -74,6 +86,12 @@ pub enum Skip {
     NotHandedOver,
     #[error("another group has its name")]
     GroupNameTaken,
+    #[error("its attributes have more than 8 KiB, so the largest were left out")]
+    AttributesTooLarge,
+    #[error("another server has shown it otherwise, and this one may lag behind")]
+    MayBeOutdated,
+    #[error("another server has shown it as disabled or missing, and this one may lag behind")]
+    StaysDisabled,
     #[error("{0}")]
     Ended(EndedSubject),
     #[error("{0}")]
@@ -89,6 +107,8 @@ pub(super) struct Source<'s> {
     pub(super) provider: &'s Provider,
     pub(super) directory: Directory,
     pub(super) read_at: Timestamp,
+    /// `None` below [`level::DOMAIN_CONTROLLERS`].
+    pub(super) replica: Option<&'s Replica>,
 }
 
 /// The most changes of a command. They fit a log entry even with the longest names.
@@ -100,29 +120,44 @@ pub const MAX_MEMBERS: usize = 100;
 const REVISION: u64 = u64::MAX;
 
 impl Change {
-    pub(super) fn apply(&self, context: &mut Context<'_>, source: &Source<'_>) -> Result<Outcome, Rejection> {
-        let disables = matches!(
+    /// Whether it disables a user.
+    pub(crate) const fn disables(&self) -> bool {
+        matches!(
             self,
-            Self::MissingUser(_) | Self::User { entry: UserEntry { is_disabled: true, .. }, .. }
-        );
-        if !disables || context.account != AccountId::DEFAULT {
-            return self.execute(context, source);
+            Self::MissingUser(_)
+                | Self::User { entry: UserEntry { is_disabled: true, .. }, .. }
+                | Self::UserWithDetails { entry: UserEntry { is_disabled: true, .. }, .. }
+        )
+    }
+
+    pub(super) const fn level(&self) -> u32 {
+        let is_newer = matches!(self, Self::UserWithDetails { .. } | Self::Agreement(_));
+        if is_newer { level::DOMAIN_CONTROLLERS } else { level::LDAP_SOURCES }
+    }
+
+    pub(super) fn apply(&self, context: &mut Context<'_>, source: &Source<'_>) -> Result<Outcome, Rejection> {
+        if self.disables() {
+            keep_last_administrator(context, |context| self.execute(context, source))
+        } else {
+            self.execute(context, source)
         }
-        // This account has no root user who could correct a wrong filter.
-        let before = administrators::find(context.rows)?;
-        let stored = attempt(context, |context| {
-            let outcome = self.execute(context, source)?;
-            if administrators::find(context.rows)? < before {
-                return Err(Rejection::Misplaced("the last administrator stays enabled".to_owned()));
-            }
-            Ok(outcome)
-        })?;
-        Ok(stored.unwrap_or_else(|rejection| Skip::Rejected(rejection).into()))
     }
 
     fn execute(&self, context: &mut Context<'_>, source: &Source<'_>) -> Result<Outcome, Rejection> {
         match self {
-            Self::User { new_id, entry } => users::store(context, source, *new_id, entry),
+            Self::User { new_id, entry } => {
+                users::store(context, source, *new_id, entry, &UserDetails::default())
+            }
+            Self::UserWithDetails { new_id, entry, details } => {
+                users::store(context, source, *new_id, entry, details)
+            }
+            Self::Agreement(subjects) => {
+                let mut outcome = Outcome::default();
+                for subject in subjects.iter().take(MAX_MEMBERS) {
+                    outcome.is_agreed |= source.record_agreement(context, subject)?;
+                }
+                Ok(outcome)
+            }
             Self::MissingUser(user) => users::disable_missing(context, source, *user),
             Self::Group { new_id, entry } => groups::store(context, source, *new_id, entry),
             Self::RetireGroup(group) => groups::retire(context, source, *group),
@@ -132,6 +167,32 @@ impl Change {
             }
             Self::RemoveMembers { group, users } => groups::remove_members(context, source, *group, users),
         }
+    }
+}
+
+/// The account `default` has no root user who could correct a wrong filter.
+pub(super) fn keep_last_administrator(
+    context: &mut Context<'_>,
+    change: impl FnOnce(&mut Context<'_>) -> Result<Outcome, Rejection>,
+) -> Result<Outcome, Rejection> {
+    if context.account != AccountId::DEFAULT {
+        return change(context);
+    }
+
+    let before = administrators::find(context.rows)?;
+    let stored = attempt(context, |context| {
+        let outcome = change(context)?;
+        if administrators::find(context.rows)? < before {
+            return Err(Rejection::Misplaced("the last administrator stays enabled".to_owned()));
+        }
+        Ok(outcome)
+    })?;
+    Ok(stored.unwrap_or_else(|rejection| Skip::Rejected(rejection).into()))
+}
+
+impl Outcome {
+    pub fn has_effect(&self) -> bool {
+        self.is_agreed || !self.counts.is_empty()
     }
 }
 
@@ -155,7 +216,13 @@ impl std::ops::AddAssign for Counts {
 
 impl From<Skip> for Outcome {
     fn from(skip: Skip) -> Self {
-        Self { counts: Counts::default(), skip: Some(skip) }
+        Self { skip: Some(skip), ..Self::default() }
+    }
+}
+
+impl From<Counts> for Outcome {
+    fn from(counts: Counts) -> Self {
+        Self { counts, ..Self::default() }
     }
 }
 
@@ -170,10 +237,10 @@ impl Rehearsal {
         &mut self,
         base: &dyn Read,
         (account, provider): (AccountId, &Provider),
-        read_at: Timestamp,
+        (read_at, replica): (Timestamp, Option<&Replica>),
         change: &Change,
     ) -> Result<Outcome, Rejection> {
-        let (level, source) = (level::of(base)?, Source::new(base, account, provider, read_at)?);
+        let (level, source) = (level::of(base)?, Source::new(base, account, provider, (read_at, replica))?);
         let rows = &mut Overlay { base, changes: &mut self.0, revision: REVISION };
         let (caller, origin) = (&Caller::System, &Origin::default());
         change.apply(
@@ -197,10 +264,10 @@ impl<'s> Source<'s> {
         rows: &dyn Read,
         account: AccountId,
         provider: &'s Provider,
-        read_at: Timestamp,
+        (read_at, replica): (Timestamp, Option<&'s Replica>),
     ) -> Result<Self, Rejection> {
         let found = directory::find(rows, account, super::directory_id(provider.uid))?;
         let directory = found.ok_or(Rejection::NotFound(crate::Noun::Provider))?.value;
-        Ok(Self { provider, directory, read_at })
+        Ok(Self { provider, directory, read_at, replica })
     }
 }

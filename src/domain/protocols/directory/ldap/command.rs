@@ -3,9 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::change::{Change, MAX_CHANGES, Source};
+use super::replica::Replica;
 use super::sign_in::{self, LdapProof};
-use super::sync::{self, Mode, Report};
-use super::{CAUSE, directory_id};
+use super::sync::{self, Losses, Mode, Report};
+use super::{CAUSE, LdapUrl, bind_failure, directory_id};
 use crate::authority::{Me, permission, system_only};
 use crate::federation::{Denial, Provider, ProviderRef, provider};
 use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
@@ -41,15 +42,41 @@ pub enum LdapSourceCommand {
         proof: LdapProof,
         password: PasswordHash,
     },
+    /// The same as `Store`, with the server that was read.
+    StoreFrom {
+        provider: ProviderRef,
+        read_at: Timestamp,
+        replica: Box<Replica>,
+        changes: Vec<Change>,
+    },
+    /// The same as `FinishSync`, with who loses access.
+    FinishSyncWithLosses {
+        provider: ProviderRef,
+        run: u64,
+        report: Box<Report>,
+        losses: Box<Losses>,
+    },
+    /// Stores that a server has rejected the service account's password, or that it accepts it again.
+    RecordBind {
+        provider: ProviderRef,
+        settings_at: Timestamp,
+        url: LdapUrl,
+        rejection: Option<String>,
+    },
 }
 
 impl Rule for LdapSourceCommand {
     fn spec(&self) -> Spec {
+        let unaudited = |level| Spec::new(level, Callers::System).standalone(UNAUDITED).unaudited();
         match self {
             Self::RequestSync { .. } => Spec::new(level::LDAP_SOURCES, Callers::SignedIn),
             Self::MigratePassword { .. } => Spec::new(level::LDAP_SOURCES, Callers::System),
-            Self::ScheduleSync { .. } | Self::Store { .. } | Self::FinishSync { .. } => {
-                Spec::new(level::LDAP_SOURCES, Callers::System).standalone(UNAUDITED).unaudited()
+            Self::ScheduleSync { .. } | Self::FinishSync { .. } => unaudited(level::LDAP_SOURCES),
+            Self::Store { changes, .. } => {
+                unaudited(changes.iter().map(Change::level).max().unwrap_or(level::LDAP_SOURCES))
+            }
+            Self::StoreFrom { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. } => {
+                unaudited(level::DOMAIN_CONTROLLERS)
             }
         }
     }
@@ -60,7 +87,10 @@ impl Rule for LdapSourceCommand {
             Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-            | Self::MigratePassword { .. } => Err(system_only()),
+            | Self::MigratePassword { .. }
+            | Self::StoreFrom { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. } => Err(system_only()),
         }
     }
 
@@ -75,7 +105,10 @@ impl Rule for LdapSourceCommand {
             | Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-            | Self::MigratePassword { .. } => vec![],
+            | Self::MigratePassword { .. }
+            | Self::StoreFrom { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. } => vec![],
         }
     }
 
@@ -89,7 +122,17 @@ impl Rule for LdapSourceCommand {
                 sync::start(context, provider, Mode::requested(*is_dry_run, *is_confirmed))
             }
             Self::ScheduleSync { .. } => sync::start(context, provider, Mode::Scheduled),
-            Self::Store { read_at, changes, .. } => store(context, provider, *read_at, changes),
+            Self::Store { read_at, changes, .. } => store(context, provider, (*read_at, None), changes),
+            Self::StoreFrom { read_at, replica, changes, .. } => {
+                store(context, provider, (*read_at, Some(replica)), changes)
+            }
+            Self::FinishSyncWithLosses { run, report, losses, .. } => {
+                sync::store_losses(context, provider, *run, losses)?;
+                sync::finish(context, provider, *run, report)
+            }
+            Self::RecordBind { settings_at, url, rejection, .. } => {
+                bind_failure::record(context, provider, (*settings_at, url), rejection.as_deref())
+            }
             Self::FinishSync { run, report, .. } => sync::finish(context, provider, *run, report),
             Self::MigratePassword { proof, password, .. } => {
                 sign_in::migrate(context, provider, proof, password)
@@ -105,9 +148,12 @@ impl Rule for LdapSourceCommand {
             Self::MigratePassword { proof, .. } => {
                 ("password-source.migrate", Principal::User(proof.user).to_string())
             }
-            Self::ScheduleSync { .. } | Self::Store { .. } | Self::FinishSync { .. } => {
-                (CAUSE, String::new())
-            }
+            Self::ScheduleSync { .. }
+            | Self::Store { .. }
+            | Self::FinishSync { .. }
+            | Self::StoreFrom { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. } => (CAUSE, String::new()),
         }
     }
 }
@@ -119,6 +165,9 @@ impl LdapSourceCommand {
             | Self::ScheduleSync { provider }
             | Self::Store { provider, .. }
             | Self::FinishSync { provider, .. }
+            | Self::StoreFrom { provider, .. }
+            | Self::FinishSyncWithLosses { provider, .. }
+            | Self::RecordBind { provider, .. }
             | Self::MigratePassword { provider, .. } => provider,
         }
     }
@@ -127,7 +176,7 @@ impl LdapSourceCommand {
 fn store(
     context: &mut Context<'_>,
     provider: &Provider,
-    read_at: Timestamp,
+    reading: (Timestamp, Option<&Replica>),
     changes: &[Change],
 ) -> Result<Reply, Rejection> {
     if !provider.is_enabled {
@@ -139,9 +188,9 @@ fn store(
             limit: MAX_CHANGES as u64,
         });
     }
-    let (source, mut is_changed) = (Source::new(context.rows, context.account, provider, read_at)?, false);
+    let (source, mut is_changed) = (Source::new(context.rows, context.account, provider, reading)?, false);
     for change in changes {
-        is_changed |= !change.apply(context, &source)?.counts.is_empty();
+        is_changed |= change.apply(context, &source)?.has_effect();
     }
     Ok(Reply::Changed(is_changed))
 }

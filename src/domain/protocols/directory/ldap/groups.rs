@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::change::{Counts, Outcome, Skip, Source};
-use super::{CAUSE, MAX_MEMBERS, directory_id};
+use super::{CAUSE, MAX_MEMBERS, directory_id, subject_of};
 use crate::directory::{ExternalName, GroupChanges, groups, index, provision_group, users};
 use crate::group::{self, GroupCommand};
 use crate::import::attempt;
@@ -54,6 +54,14 @@ pub(super) fn store(
         Some(id) => Some(id),
         None => handed_over(context, source, &entry.name)?,
     };
+    if let Some(id) = known
+        && !source.is_trusted(context, &entry.subject)?
+    {
+        let is_same =
+            group::find(context.rows, context.account, id)?.is_some_and(|row| row.value.name == entry.name);
+        return Ok(if is_same { Outcome::default() } else { Skip::MayBeOutdated.into() });
+    }
+
     let stored = attempt(context, |context| match known {
         Some(id) => {
             let reply = provision_group::update(context, &source.directory, id, &changes)?;
@@ -62,8 +70,11 @@ pub(super) fn store(
         None => provision_group::create(context, &source.directory, new_id, &changes)
             .map(|_| Counts { groups_created: 1, ..Counts::default() }),
     })?;
+    if stored.as_ref().is_ok_and(|counts| !counts.is_empty()) {
+        source.record_change(context, &entry.subject, None)?;
+    }
     Ok(match stored {
-        Ok(counts) => Outcome { counts, skip: None },
+        Ok(counts) => counts.into(),
         Err(Rejection::NameTaken) => Skip::GroupNameTaken.into(),
         Err(rejection) => Skip::Rejected(rejection).into(),
     })
@@ -74,15 +85,23 @@ pub(super) fn retire(
     source: &Source<'_>,
     id: GroupId,
 ) -> Result<Outcome, Rejection> {
-    let mut outcome = Outcome::default();
-    if is_managed(context, source, id)? {
-        let changes =
-            GroupChanges { name: Some(Label::parse(&format!("former-{id}"))?), ..GroupChanges::default() };
-        let reply =
-            attempt(context, |context| provision_group::update(context, &source.directory, id, &changes))?;
-        outcome.counts.groups_updated = u64::from(reply == Ok(Reply::Changed(true)));
+    if !is_managed(context, source, id)? {
+        return Ok(Outcome::default());
     }
-    Ok(outcome)
+    let subject = groups::managed(context.rows, context.account, id)?.and_then(|row| row.external_id);
+    if !subject.as_ref().map_or(Ok(true), |subject| source.is_trusted(context, subject))? {
+        return Ok(Skip::MayBeOutdated.into());
+    }
+
+    let changes =
+        GroupChanges { name: Some(Label::parse(&format!("former-{id}"))?), ..GroupChanges::default() };
+    let reply =
+        attempt(context, |context| provision_group::update(context, &source.directory, id, &changes))?;
+    let is_renamed = reply == Ok(Reply::Changed(true));
+    if let Some(subject) = subject.filter(|_| is_renamed) {
+        source.record_change(context, &subject, None)?;
+    }
+    Ok(Counts { groups_updated: is_renamed.into(), ..Counts::default() }.into())
 }
 
 pub(super) fn add_members(
@@ -101,10 +120,15 @@ pub(super) fn add_members(
         if users::manager_of(context.rows, context.account, *user)? != Some(source.directory.id) {
             continue;
         }
+        if !is_trusted_for(context, source, *user)? {
+            let is_member = group::is_member(context.rows, context.account, group, &Principal::User(*user));
+            outcome.skip = outcome.skip.or((!is_member).then_some(Skip::MayBeOutdated));
+            continue;
+        }
         match group::add_member(context, group, &Principal::User(*user)) {
             Ok(Reply::Changed(false)) => {}
             Ok(_) => {
-                record(context, "group.add-member", group, *user)?;
+                record(context, source, "group.add-member", group, *user)?;
                 outcome.counts.members_added += 1;
             }
             Err(limit @ Rejection::LimitReached { .. }) => outcome.skip = Some(Skip::Rejected(limit)),
@@ -127,10 +151,15 @@ pub(super) fn remove_members(
         return Ok(outcome);
     };
     for user in leaving {
-        if group::is_member(context.rows, context.account, group, &Principal::User(*user)) {
+        if !group::is_member(context.rows, context.account, group, &Principal::User(*user)) {
+            continue;
+        }
+        if is_trusted_for(context, source, *user)? {
             group::remove(context, group, &Principal::User(*user))?;
-            record(context, "group.remove-member", group, *user)?;
+            record(context, source, "group.remove-member", group, *user)?;
             outcome.counts.members_removed += 1;
+        } else {
+            outcome.skip = Some(Skip::MayBeOutdated);
         }
     }
     finish(context, review, group, outcome)
@@ -188,7 +217,22 @@ fn finish(
     Ok(outcome)
 }
 
-fn record(context: &mut Context<'_>, name: &str, group: GroupId, user: UserId) -> Result<(), Rejection> {
+/// A membership counts as part of its user's state.
+fn is_trusted_for(context: &Context<'_>, source: &Source<'_>, user: UserId) -> Result<bool, Rejection> {
+    let subject = subject_of(context.rows, context.account, source.provider.uid, user)?;
+    subject.map_or(Ok(true), |subject| source.is_trusted(context, &subject))
+}
+
+fn record(
+    context: &mut Context<'_>,
+    source: &Source<'_>,
+    name: &str,
+    group: GroupId,
+    user: UserId,
+) -> Result<(), Rejection> {
+    if let Some(subject) = subject_of(context.rows, context.account, source.provider.uid, user)? {
+        source.record_change(context, &subject, None)?;
+    }
     audit::append_beside(
         context,
         name,

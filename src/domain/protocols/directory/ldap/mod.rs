@@ -8,11 +8,14 @@
 //! separately, and kept disabled by a restore. So each LDAP provider has a [`Directory`] with the provider's UID as its ID. That
 //! directory has no service account and no keys, and changes only with its provider.
 
+pub mod bind_failure;
 mod change;
 mod command;
+pub(crate) mod details;
 mod groups;
 pub(crate) mod migration;
 pub mod options;
+pub mod replica;
 mod settings;
 pub(crate) mod sign_in;
 pub mod sync;
@@ -22,12 +25,15 @@ mod users;
 
 pub use change::{Change, Counts, MAX_CHANGES, MAX_MEMBERS, Outcome, Rehearsal, Skip};
 pub use command::LdapSourceCommand;
+pub use details::{Expiry, UserDetails};
 pub use groups::{GroupEntry, find_group, linked_groups};
 pub use options::{LdapOptions, MappedAttribute};
 pub use settings::{Attribute, Ldap, LdapChanges, LdapUrl, MAX_URLS, Preset};
 pub use sign_in::LdapProof;
 pub(crate) use users::find_user_by_login;
-pub use users::{UserEntry, active_users, find_user, name_holders, password_version, subject_of};
+pub use users::{
+    UserEntry, active_users, find_user, name_holders, namesake_login, password_version, subject_of,
+};
 
 use super::{Directory, index, lifecycle};
 use crate::federation::{Provider, provider};
@@ -108,6 +114,7 @@ pub(crate) fn provider_deleted(context: &mut Context<'_>, provider: ProviderUid)
     tables::DIRECTORY.delete(context.rows, context.account, key);
     tables::LDAP_SYNC.set(context.rows, context.account, key, None)?;
     tables::LDAP_LOSSES.set(context.rows, context.account, key, None)?;
+    tables::LDAP_BIND_FAILURE.set(context.rows, context.account, key, None)?;
     tables::LDAP_OPTIONS.set(context.rows, context.account, key, None)?;
     index::sweep(context)?;
     note_work(context)

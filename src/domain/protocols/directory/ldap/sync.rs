@@ -71,8 +71,8 @@ pub struct Losses {
 pub enum State {
     #[default]
     Done,
-    /// So many users or groups are missing, or values could not be read, that they stay as they are until an administrator confirms
-    /// it. Everything else was done.
+    /// Many users, groups or memberships are missing, values could not be read, or the server may lag. They stay as they are until
+    /// an administrator confirms it. Everything else was done.
     Held,
     Failed,
 }
@@ -155,6 +155,24 @@ pub fn find(
 
 /// Those of the last sync. They are empty while one runs. Users and groups may have been deleted since.
 pub fn losses(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> Result<Losses, Rejection> {
+    let is_running = find(rows, account, provider)?.is_some_and(|run| run.result.is_none());
+    if is_running { Ok(Losses::default()) } else { stored_losses(rows, account, provider) }
+}
+
+/// The groups of which a held sync would remove many members.
+pub fn held_groups(
+    rows: &dyn Read,
+    account: AccountId,
+    provider: ProviderUid,
+) -> Result<Vec<GroupId>, Rejection> {
+    if !is_held(rows, account, provider)? {
+        return Ok(Vec::new());
+    }
+    let groups = stored_losses(rows, account, provider)?.groups.into_iter();
+    Ok(groups.filter(|(_, lost)| *lost > MAX_UNHELD as u64).map(|(id, _)| id).collect())
+}
+
+fn stored_losses(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> Result<Losses, Rejection> {
     let row = tables::LDAP_LOSSES.get(rows, account, provider.uuid().as_bytes())?;
     Ok(row.map(|row| row.value).unwrap_or_default())
 }
@@ -199,6 +217,20 @@ pub fn running(
     id: u64,
 ) -> Result<Option<SyncRun>, Rejection> {
     Ok(find(rows, account, provider)?.filter(|run| run.id == id && run.result.is_none()))
+}
+
+/// Call this before the sync with this ID is finished.
+pub(super) fn store_losses(
+    context: &mut Context<'_>,
+    provider: &Provider,
+    id: u64,
+    losses: &Losses,
+) -> Result<(), Rejection> {
+    if running(context.rows, context.account, provider.uid, id)?.is_none() {
+        return Ok(());
+    }
+    let row = Some(losses).filter(|losses| **losses != Losses::default());
+    tables::LDAP_LOSSES.set(context.rows, context.account, provider.uid.uuid().as_bytes(), row)
 }
 
 pub(super) fn finish(

@@ -1,5 +1,7 @@
 //! The rules that decide races, and those about operators. The stories are in `tests/directories/ldap_source`.
 
+mod replicas;
+
 use uuid::Uuid;
 
 use super::sync::{self, Mode, Report};
@@ -390,6 +392,7 @@ fn an_entry_keeps_the_end_date_of_its_deleted_user() {
     world.run(Action::DeleteUser { user: BOB }).unwrap();
     let provider = provider::find_by_uid(&world.rows, ACCOUNT, world.provider.uid).unwrap().unwrap();
     let change = Change::User { new_id: UserId::new(Uuid::from_u128(4)), entry: entry("1", "ann") };
-    let outcome = Rehearsal::default().apply(&world.rows, (ACCOUNT, &provider), end, &change).unwrap();
+    let outcome =
+        Rehearsal::default().apply(&world.rows, (ACCOUNT, &provider), (end, None), &change).unwrap();
     assert!(matches!(outcome.skip, Some(Skip::Ended(_))) && outcome.counts.is_empty(), "{outcome:?}");
 }

@@ -8,11 +8,14 @@
 //! | an administrator has handed a user with its login or email address to the directory | linked; an administrator only by the login |
 //! | `verified-email`, a user has its address, and that is in `domains` | taken over, unless that is an administrator |
 //! | otherwise | a new user with `create`; skipped if another user has one of its names |
+//!
+//! Each domain may have a `jsmith`. So the username is `user-ID` if a user of another LDAP provider has the login.
 
 use serde::{Deserialize, Serialize};
 
-use super::change::{Counts, Outcome, Skip, Source};
-use super::{Preset, directory_id, migration, password_holder};
+use super::change::{Counts, Outcome, Skip, Source, keep_last_administrator};
+use super::details::{self, Expiry, UserDetails};
+use super::{Preset, directory_id, migration, password_holder, provider_of};
 use crate::credential::{self, Cause};
 use crate::directory::succession::{self, gives_way, holders};
 use crate::directory::{ExternalName, UserState, handover, imported, index, leavers, provision_user, users};
@@ -21,7 +24,8 @@ use crate::federation::{LinkPolicy, former_owner, identity};
 use crate::import::attempt;
 use crate::offboarding::end_access_first;
 use crate::rows::tables;
-use crate::user::{self, attributes};
+use crate::user;
+use crate::user::attributes::{self, Attributes};
 use crate::{
     AccountId, Context, Email, Label, Principal, ProviderUid, Read, Rejection, Reply, UserId, level,
 };
@@ -113,17 +117,90 @@ pub fn name_holders(
     Ok(linked)
 }
 
+/// The username of a user whose login somebody else has.
+pub fn namesake_login(id: UserId) -> String {
+    format!("user-{id}")
+}
+
 pub(super) fn store(
     context: &mut Context<'_>,
     source: &Source<'_>,
     new_id: UserId,
     entry: &UserEntry,
+    details: &UserDetails,
 ) -> Result<Outcome, Rejection> {
-    let (rows, account) = (&*context.rows, context.account);
-    if let Some(id) = find_user(rows, account, source.provider.uid, &entry.subject)? {
-        return update(context, source, id, entry);
+    let (account, uid) = (context.account, source.provider.uid);
+    let linked = find_user(context.rows, account, uid, &entry.subject)?;
+    if !source.is_trusted(context, &entry.subject)? {
+        return match linked {
+            Some(id) => update_from_lagging(context, source, id, entry, details),
+            None if entry.is_disabled => Ok(Outcome::default()),
+            None => Ok(Skip::StaysDisabled.into()),
+        };
     }
 
+    let was_leaver =
+        linked.map(|id| leavers::find(context.rows, account, id)).transpose()?.flatten().is_some();
+    let outcome = match linked {
+        Some(id) => update(context, source, id, entry, details)?,
+        None => link(context, source, new_id, entry, details)?,
+    };
+    if outcome.has_effect() {
+        let enabled_at = (was_leaver && !entry.is_disabled).then_some(details.changed_at);
+        source.record_change(context, &entry.subject, enabled_at)?;
+    }
+    Ok(outcome)
+}
+
+/// Follows a server that may lag only where it ends access: a disabled entry, and a newer password.
+fn update_from_lagging(
+    context: &mut Context<'_>,
+    source: &Source<'_>,
+    id: UserId,
+    entry: &UserEntry,
+    details: &UserDetails,
+) -> Result<Outcome, Rejection> {
+    let account = context.account;
+    let user = user::existing(context.rows, account, id)?;
+    let mut counts = Counts::default();
+    if entry.is_disabled
+        && !source.predates_enabling(context, &entry.subject, details.changed_at)?
+        && leavers::set_active(context, source.directory.id, &user, false)?
+    {
+        source.record_change(context, &entry.subject, None)?;
+        return Ok(Counts { users_disabled: 1, ..counts }.into());
+    }
+
+    let version = entry.password_version;
+    if version != UserEntry::TEMPORARY_PASSWORD
+        && password_version(context.rows, account, id)?.is_some_and(|known| known < version)
+    {
+        counts.users_updated = follow_password(context, source, id, entry)?.into();
+    }
+
+    // An error discards the attempt.
+    let rest = attempt(context, |context| {
+        let differs = update(context, source, id, entry, details)?.has_effect();
+        if differs { Err(Rejection::Misplaced(String::new())) } else { Ok(()) }
+    })?;
+    let is_leaver = leavers::find(context.rows, account, id)?.is_some();
+    let skip = if is_leaver && !entry.is_disabled {
+        Some(Skip::StaysDisabled)
+    } else {
+        rest.err().map(|_| Skip::MayBeOutdated)
+    };
+    Ok(Outcome { skip, ..counts.into() })
+}
+
+/// Finds or creates the user of an entry that has none.
+fn link(
+    context: &mut Context<'_>,
+    source: &Source<'_>,
+    new_id: UserId,
+    entry: &UserEntry,
+    details: &UserDetails,
+) -> Result<Outcome, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
     let ended =
         former_owner::find_ended(rows, account, source.provider.uid, entry.subject.as_str(), context.at)?;
     if let Some(ended) = ended.filter(|_| !entry.is_disabled) {
@@ -138,12 +215,14 @@ pub(super) fn store(
         None if entry.email.as_ref().is_some_and(is_foreign) => return Ok(Skip::DomainNotAllowed.into()),
         None => (new_id, Counts { users_created: 1, ..Counts::default() }),
     };
-    let link = |context: &mut Context<'_>| {
+    let (attributes, has_all) = details.merge_into(&attributes::of(rows, account, id)?)?;
+    let named = with_free_login(context, source, id, entry)?;
+    let take_over = |context: &mut Context<'_>| {
         vacate_names(context, source, id, entry)?;
         if imported::find_waiting(context.rows, context.account, &entry.subject, &entry.login)? == Some(id) {
             handover::link_imported(context, &source.directory, id, &entry.login)?;
         }
-        let state = UserState { active: Some(!entry.is_disabled), ..state_of(context, id, entry)? };
+        let state = UserState { active: Some(!entry.is_disabled), ..state_of(&named, attributes) };
         let reply = if id == new_id {
             provision_user::create(context, &source.directory, id, &state)?
         } else {
@@ -165,13 +244,14 @@ pub(super) fn store(
             && attempt(context, |context| provision_user::disable(context, &source.directory, id))?
                 == Ok(true))
     };
-    let stored = end_access_first(context, disable, link)?;
+    let stored = end_access_first(context, disable, take_over)?;
 
-    let mut outcome = stored
-        .rest
-        .map_or_else(|rejection| skip_for(rejection).into(), |counts| Outcome { counts, skip: None });
+    let mut outcome = stored.rest.map_or_else(|rejection| skip_for(rejection).into(), Outcome::from);
     if stored.ended {
         outcome.counts = Counts { users_disabled: 1, ..Counts::default() };
+    } else if outcome.has_effect() {
+        let skip = follow_expiry(context, id, entry, details)?.skip;
+        outcome.skip = skip.or((!has_all).then_some(Skip::AttributesTooLarge));
     }
     Ok(outcome)
 }
@@ -181,13 +261,19 @@ pub(super) fn disable_missing(
     source: &Source<'_>,
     id: UserId,
 ) -> Result<Outcome, Rejection> {
-    let mut outcome = Outcome::default();
-    if subject_of(context.rows, context.account, source.provider.uid, id)?.is_some() {
-        let user = user::existing(context.rows, context.account, id)?;
-        outcome.counts.users_disabled =
-            leavers::set_active(context, source.directory.id, &user, false)?.into();
+    let subject = subject_of(context.rows, context.account, source.provider.uid, id)?;
+    let Some(subject) = subject else { return Ok(Outcome::default()) };
+    if !source.is_trusted(context, &subject)? {
+        let is_active = leavers::find(context.rows, context.account, id)?.is_none();
+        return Ok(Outcome { skip: is_active.then_some(Skip::MayBeOutdated), ..Outcome::default() });
     }
-    Ok(outcome)
+
+    let user = user::existing(context.rows, context.account, id)?;
+    let is_disabled = leavers::set_active(context, source.directory.id, &user, false)?;
+    if is_disabled {
+        source.record_change(context, &subject, None)?;
+    }
+    Ok(Counts { users_disabled: is_disabled.into(), ..Counts::default() }.into())
 }
 
 /// Updates a linked user. A login or an email address that is taken holds nothing else back.
@@ -196,8 +282,11 @@ fn update(
     source: &Source<'_>,
     id: UserId,
     entry: &UserEntry,
+    details: &UserDetails,
 ) -> Result<Outcome, Rejection> {
     let (before, directory) = (user::existing(context.rows, context.account, id)?, &source.directory);
+    let entry = &with_free_login(context, source, id, entry)?;
+    let (attributes, has_all) = details.merge_into(&attributes::of(context.rows, context.account, id)?)?;
     let (mut outcome, mut is_updated) = (Outcome::default(), follow_password(context, source, id, entry)?);
     let disable = |context: &mut Context<'_>| {
         Ok(entry.is_disabled && leavers::set_active(context, directory.id, &before, false)?)
@@ -206,7 +295,7 @@ fn update(
     let may_enable = !entry.is_disabled && before.updated_at <= source.read_at;
     let store = |context: &mut Context<'_>, entry: &UserEntry| {
         vacate_names(context, source, id, entry)?;
-        let state = UserState { active: may_enable.then_some(true), ..state_of(context, id, entry)? };
+        let state = UserState { active: may_enable.then_some(true), ..state_of(entry, attributes.clone()) };
         let reply = provision_user::update(context, directory, id, &state)?;
         let is_relinked =
             identity::add(context, id, source.provider, entry.subject.as_str(), identity::AddedBy::Source)?;
@@ -225,8 +314,48 @@ fn update(
             is_updated |= attempt(context, |context| store(context, &rest))? == Ok(true);
         }
     }
+
+    let dated = follow_expiry(context, id, entry, details)?;
+    is_updated |= dated.has_effect();
+    outcome.skip = outcome.skip.or(dated.skip).or((!has_all).then_some(Skip::AttributesTooLarge));
     outcome.counts.users_updated = u64::from(is_updated && outcome.counts.users_disabled == 0);
     Ok(outcome)
+}
+
+fn follow_expiry(
+    context: &mut Context<'_>,
+    id: UserId,
+    entry: &UserEntry,
+    details: &UserDetails,
+) -> Result<Outcome, Rejection> {
+    let follow = |context: &mut Context<'_>| {
+        let is_changed = details::follow_expiry(context, id, details.expiry)?;
+        Ok(Counts { users_updated: is_changed.into(), ..Counts::default() }.into())
+    };
+    let sets_date = matches!(details.expiry, Expiry::At(_)) && !entry.is_disabled;
+    if sets_date { keep_last_administrator(context, follow) } else { follow(context) }
+}
+
+/// The entry as a namesake, if a user of another LDAP provider has its login. A user who has a login of her own keeps that.
+fn with_free_login(
+    context: &Context<'_>,
+    source: &Source<'_>,
+    id: UserId,
+    entry: &UserEntry,
+) -> Result<UserEntry, Rejection> {
+    let (rows, account, uid) = (&*context.rows, context.account, source.provider.uid);
+    let login = ExternalName::parse("login", &namesake_login(id))?;
+    let has_own = users::managed(rows, account, id)?.is_some_and(|row| row.user_name != login);
+    if has_own || context.level < level::DOMAIN_CONTROLLERS {
+        return Ok(entry.clone());
+    }
+
+    for holder in holders(rows, account, &[entry.login.folded()])? {
+        if provider_of(rows, account, holder)?.is_some_and(|other| other.uid != uid) {
+            return Ok(UserEntry { login, ..entry.clone() });
+        }
+    }
+    Ok(entry.clone())
 }
 
 /// What a linked user can have of its entry. The old email address goes, because its mailbox may be somebody else's by now. The
@@ -254,7 +383,7 @@ fn without_taken_names(
     }
     if let Some(other) = rival(entry.login.folded())? {
         rest.login = if users::manager_of(rows, account, other)? == directory {
-            ExternalName::parse("login", &format!("user-{id}"))?
+            ExternalName::parse("login", &namesake_login(id))?
         } else {
             users::managed(rows, account, id)?.ok_or(Rejection::Damaged)?.user_name
         };
@@ -317,17 +446,17 @@ fn vacate_names(
     succession::vacate_names(context, &source.directory, id, &keys_of(entry))
 }
 
-fn state_of(context: &Context<'_>, id: UserId, entry: &UserEntry) -> Result<UserState, Rejection> {
-    Ok(UserState {
+fn state_of(entry: &UserEntry, attributes: Attributes) -> UserState {
+    UserState {
         user_name: entry.login.clone(),
         external_id: Some(entry.subject.clone()),
         email: entry.email.clone(),
         first_name: entry.first_name.clone(),
         last_name: entry.last_name.clone(),
-        attributes: attributes::of(context.rows, context.account, id)?,
+        attributes,
         active: None,
         password: None,
-    })
+    }
 }
 
 /// Deletes a password that the user must not have here, and ends the user's sessions if the one there is new. Returns whether

@@ -7,7 +7,10 @@ use super::super::pools::service;
 use super::company::{Company, Team, acme, find_provider, label};
 use super::model::Person;
 use super::moves::{Way, Writer};
-use crate::directory::ldap::{self, Change, GroupEntry, LdapSourceCommand, LdapUrl, UserEntry};
+use crate::directory::ldap::replica::{Replica, ReplicaId};
+use crate::directory::ldap::{
+    self, Change, Expiry, GroupEntry, LdapSourceCommand, LdapUrl, UserDetails, UserEntry,
+};
 use crate::directory::{self, DirectoryCommand, ExternalName, GroupChanges, Provision, UserState};
 use crate::federation::{
     FederationCommand, LinkPolicy, NewProvider, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind,
@@ -163,14 +166,31 @@ impl Company {
         };
         let new_id =
             if self.user(seat).is_some() { UserId::new(self.draw_id()) } else { self.seats[seat].user };
-        Change::User { new_id, entry }
+        Change::UserWithDetails {
+            new_id,
+            entry,
+            details: UserDetails { expiry: Expiry::Never, ..UserDetails::default() },
+        }
     }
 
     fn synchronize(&mut self, changes: Vec<Change>) {
         let provider = find_provider(&self.world.rows, LDAP);
+        let id = ReplicaId::new(&LdapUrl::parse("ldaps://dc").unwrap(), 0);
+        let replica = Box::new(Replica {
+            id,
+            received: Vec::new(),
+            position: Vec::new(),
+            revision: 0,
+            is_confirmed: false,
+        });
         drop(self.run(
             &Actor::System,
-            Action::LdapSource(LdapSourceCommand::Store { provider, read_at: self.world.at, changes }),
+            Action::LdapSource(LdapSourceCommand::StoreFrom {
+                provider,
+                read_at: self.world.at,
+                replica,
+                changes,
+            }),
         ));
     }
 }
