@@ -22,6 +22,7 @@ pub(crate) mod promotion;
 pub mod recovery;
 pub(crate) mod redirects;
 mod revocation;
+pub mod ssh_key;
 pub mod table;
 pub(crate) mod tombstone;
 

@@ -59,7 +59,7 @@ pub(crate) fn run<T>(
 
     // These can remove identities, and with them memberships, which the other guards must see.
     if has_all_guards {
-        let chosen = origin::find_chosen(&journal.diff())?;
+        let chosen = origin::find_chosen(&journal.diff(), context.level)?;
         let values = trust::find_changes(&journal.diff(), by, context.level)?;
         let has_reviews = context.level >= level::CREDENTIAL_REVIEWS;
         let machines = if has_reviews { machine::find_changes(&journal.diff())? } else { Vec::new() };

@@ -259,6 +259,8 @@ pub const ADDRESS_RULES: u32 = 9;
 pub const SUSPENSIONS: u32 = 9;
 /// Operators confirm that the key-encryption keys have a copy.
 pub const KEY_COPIES: u32 = 9;
+/// The LDAP server serves POSIX values from the attributes of users, whose SSH keys are credentials.
+pub const POSIX_ATTRIBUTES: u32 = 9;
 /// The options of LDAP providers, and which server has shown what is stored.
 pub const DOMAIN_CONTROLLERS: u32 = 9;
 

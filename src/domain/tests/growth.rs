@@ -24,7 +24,7 @@ pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
 const REASONS: [(&str, &[&str]); 10] = [
-    ("It reads and writes one row.", &["Trail ConfirmRetention"]),
+    ("It reads and writes single rows.", &["Trail ConfirmRetention", "Directory AllowPosix"]),
     ("It reads at most 100 networks and 100 policies, and what one policy names.", &["AccessPolicy"]),
     ("It reads at most 200 alerts.", &["Alert"]),
     (

@@ -31,6 +31,7 @@ mod manager_invitations;
 mod offboarding;
 mod onboarding;
 mod pools;
+mod posix_attributes;
 mod preview;
 mod protocols;
 mod providers;

@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::machine;
+use super::{machine, ssh_key};
 use crate::authority::{Caller, Me, is_allowed, permission};
 use crate::federation::{LinkPolicy, identity};
 use crate::guard::{Change, Diff};
@@ -73,7 +73,7 @@ pub enum Address {
 /// What somebody has chosen for a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Chosen {
-    /// A password or a factor.
+    /// A password, a factor or an SSH key.
     Secret,
     /// Another address.
     Address,
@@ -109,7 +109,7 @@ pub(super) fn is_own_identity(rows: &dyn Read, account: AccountId, user: UserId,
 }
 
 /// The credentials that a command has set.
-pub(crate) fn find_chosen(diff: &Diff<'_>) -> Result<BTreeSet<(UserId, Chosen)>, Rejection> {
+pub(crate) fn find_chosen(diff: &Diff<'_>, level: u32) -> Result<BTreeSet<(UserId, Chosen)>, Rejection> {
     let mut secrets = Vec::new();
     secrets
         .extend(diff.of(&tables::PASSWORD)?.into_iter().filter(|one| !one.is_removed()).map(|one| one.key));
@@ -117,6 +117,13 @@ pub(crate) fn find_chosen(diff: &Diff<'_>) -> Result<BTreeSet<(UserId, Chosen)>,
         diff.of(&tables::AWAITED_PASSWORD)?.into_iter().filter(|one| !one.is_removed()).map(|one| one.key),
     );
     secrets.extend(diff.of(&tables::FACTOR)?.into_iter().filter(Change::is_added).map(|one| one.key));
+    if level >= level::POSIX_ATTRIBUTES {
+        for Change { key, before, after } in diff.of(&tables::USER_ATTRIBUTES)? {
+            if ssh_key::is_added(&before.unwrap_or_default(), &after.unwrap_or_default()) {
+                secrets.push(key);
+            }
+        }
+    }
 
     let mut chosen = BTreeSet::new();
     for key in secrets {
@@ -431,7 +438,7 @@ pub(crate) fn forget_after_reset(context: &mut Context<'_>, user: UserId) -> Res
         authors.since <= one.created_at && is_own_identity(rows, account, user, one.id)
     };
     let has_identity = identity::stored(rows, account, user)?.iter().any(is_suspect);
-    if authors.address == Address::Chosen || has_factor || has_identity {
+    if authors.address == Address::Chosen || has_factor || has_identity || ssh_key::has_any(context, user)? {
         return Ok(());
     }
 

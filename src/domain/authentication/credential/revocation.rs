@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::origin;
 use super::table::{Cause, Kind, Share};
+use super::{origin, ssh_key};
 use crate::federation::exclusive;
 use crate::federation::identity::{self, Identity};
 use crate::federation::sessions::{self as provider_sessions, Lost, Via};
@@ -131,6 +131,7 @@ impl Revocation {
             }
             (Kind::AppPasswords, _) => app_password::revoke_those(context, self, &|_| true),
             (Kind::Identities, _) => self.revoke_identities(context, share, bounds),
+            (Kind::SshKeys, _) => ssh_key::revoke_all(context, self),
             (Kind::Consents, _) => {
                 let ends_user = matches!(self.cause, Cause::UserDeleted | Cause::AccountClosed);
                 if ends_user || context.level >= level::GUARDS {

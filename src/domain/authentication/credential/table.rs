@@ -23,6 +23,8 @@ pub enum Kind {
     Identities,
     /// An application with a consent gets tokens without a question.
     Consents,
+    /// The attribute `sshPublicKey`. Like factors, they outlast a new password: a session of the user cannot add one.
+    SshKeys,
 }
 
 /// An event that revokes credentials of a user. New variants go at the end: rows store them by their number.
@@ -108,7 +110,7 @@ pub enum ProvisionedAccounts {
 }
 
 impl Kind {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Password,
         Self::Sessions,
         Self::Devices,
@@ -118,6 +120,7 @@ impl Kind {
         Self::AppPasswords,
         Self::Identities,
         Self::Consents,
+        Self::SshKeys,
     ];
 }
 
@@ -142,34 +145,34 @@ impl Cause {
     pub const fn shares(self) -> [Share; Kind::ALL.len()] {
         use Share::{All, Keep, Leavable, Migrated, Others, Own, Recent, Via, Weak};
         match self {
-            //                                 password  sessions devices links undo  factors app pw. identities consents
-            Self::SignedOutEverywhere      => [Keep,     Others,  All,    Keep, Keep, Keep,   Keep,   Keep,      Keep],
-            Self::PasswordChanged          => [Keep,     Others,  All,    All,  Keep, Keep,   All,    Keep,      Keep],
-            Self::PasswordAssigned         => [Keep,     Keep,    Keep,   Keep, All,  Keep,   Keep,   Keep,      Keep],
-            Self::UnconfirmedAddressProven => [Keep,     Keep,    Keep,   Keep, Keep, Keep,   Keep,   All,       All],
-            Self::DirectoryPasswordChanged => [Migrated, All,     All,    Keep, Keep, Keep,   All,    Keep,      Keep],
-            Self::PasswordMovedToDirectory => [All,      Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep],
-            Self::EmailChanged             => [Keep,     Keep,    Keep,   All,  Keep, Keep,   Keep,   Keep,      Keep],
-            Self::EmailAssigned            => [Keep,     Keep,    Keep,   All,  All,  Keep,   Keep,   Keep,      Keep],
-            Self::EmailRestored            => [All,      All,     All,    All,  Keep, Keep,   All,    Leavable,  All],
-            Self::OwnerSignedIn            => [All,      All,     All,    All,  All,  Keep,   All,    All,       All],
-            Self::DirectoryTookOver        => [All,      All,     All,    All,  All,  All,    All,    All,       All],
-            Self::MfaTurnedOn              => [Keep,     Others,  All,    Keep, Keep, Weak,   Weak,   Keep,      Keep],
-            Self::FactorRemoved            => [Keep,     Keep,    All,    Keep, Keep, Keep,   Keep,   Keep,      Keep],
-            Self::MfaReset                 => [Keep,     All,     All,    Keep, Keep, All,    All,    Keep,      Keep],
-            Self::ProviderLost             => [Keep,     Via,     Keep,   Keep, Keep, Keep,   Via,    Keep,      Keep],
-            Self::UserDisabled             => [Keep,     All,     All,    All,  Keep, Keep,   All,    Keep,      Keep],
-            Self::UserEnabled              => [Keep,     All,     All,    Keep, Keep, Keep,   Keep,   Keep,      Keep],
-            Self::UserDeleted              => [All,      All,     All,    All,  All,  All,    All,    All,       All],
-            Self::AccountClosed            => [Keep,     All,     All,    Keep, Keep, Keep,   All,    Keep,      All],
-            Self::AccountReopened          => [Keep,     Keep,    Keep,   All,  All,  Keep,   Keep,   Keep,      Keep],
-            Self::Repaired                 => [Keep,     Keep,    Keep,   Keep, Keep, Keep,   Keep,   Own,       Keep],
-            Self::Recovered                => [All,      All,     All,    All,  All,  All,    All,    All,       All],
-            Self::Promoted                 => [All,      All,     All,    All,  All,  Recent, All,    Recent,    All],
-            Self::MigrationTurnedOff       => [Migrated, Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep],
-            Self::SourcePasswordRevoked    => [All,      All,     All,    All,  Keep, Keep,   All,    Keep,      Keep],
-            Self::SourceFactorRevoked      => [Keep,     All,     All,    Keep, Keep, Weak,   All,    Keep,      Keep],
-            Self::ImportedUserLinked       => [All,      All,     All,    All,  All,  Keep,   All,    Keep,      All],
+            //                                 password  sessions devices links undo  factors app pw. identities consents SSH keys
+            Self::SignedOutEverywhere      => [Keep,     Others,  All,    Keep, Keep, Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::PasswordChanged          => [Keep,     Others,  All,    All,  Keep, Keep,   All,    Keep,      Keep,    Keep],
+            Self::PasswordAssigned         => [Keep,     Keep,    Keep,   Keep, All,  Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::UnconfirmedAddressProven => [Keep,     Keep,    Keep,   Keep, Keep, Keep,   Keep,   All,       All,     Keep],
+            Self::DirectoryPasswordChanged => [Migrated, All,     All,    Keep, Keep, Keep,   All,    Keep,      Keep,    Keep],
+            Self::PasswordMovedToDirectory => [All,      Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::EmailChanged             => [Keep,     Keep,    Keep,   All,  Keep, Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::EmailAssigned            => [Keep,     Keep,    Keep,   All,  All,  Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::EmailRestored            => [All,      All,     All,    All,  Keep, Keep,   All,    Leavable,  All,     Keep],
+            Self::OwnerSignedIn            => [All,      All,     All,    All,  All,  Keep,   All,    All,       All,     All],
+            Self::DirectoryTookOver        => [All,      All,     All,    All,  All,  All,    All,    All,       All,     All],
+            Self::MfaTurnedOn              => [Keep,     Others,  All,    Keep, Keep, Weak,   Weak,   Keep,      Keep,    Keep],
+            Self::FactorRemoved            => [Keep,     Keep,    All,    Keep, Keep, Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::MfaReset                 => [Keep,     All,     All,    Keep, Keep, All,    All,    Keep,      Keep,    Keep],
+            Self::ProviderLost             => [Keep,     Via,     Keep,   Keep, Keep, Keep,   Via,    Keep,      Keep,    Keep],
+            Self::UserDisabled             => [Keep,     All,     All,    All,  Keep, Keep,   All,    Keep,      Keep,    Keep],
+            Self::UserEnabled              => [Keep,     All,     All,    Keep, Keep, Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::UserDeleted              => [All,      All,     All,    All,  All,  All,    All,    All,       All,     All],
+            Self::AccountClosed            => [Keep,     All,     All,    Keep, Keep, Keep,   All,    Keep,      All,     Keep],
+            Self::AccountReopened          => [Keep,     Keep,    Keep,   All,  All,  Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::Repaired                 => [Keep,     Keep,    Keep,   Keep, Keep, Keep,   Keep,   Own,       Keep,    Keep],
+            Self::Recovered                => [All,      All,     All,    All,  All,  All,    All,    All,       All,     All],
+            Self::Promoted                 => [All,      All,     All,    All,  All,  Recent, All,    Recent,    All,     All],
+            Self::MigrationTurnedOff       => [Migrated, Keep,    Keep,   Keep, Keep, Keep,   Keep,   Keep,      Keep,    Keep],
+            Self::SourcePasswordRevoked    => [All,      All,     All,    All,  Keep, Keep,   All,    Keep,      Keep,    Keep],
+            Self::SourceFactorRevoked      => [Keep,     All,     All,    Keep, Keep, Weak,   All,    Keep,      Keep,    Keep],
+            Self::ImportedUserLinked       => [All,      All,     All,    All,  All,  Keep,   All,    Keep,      All,     Keep],
         }
     }
 

@@ -53,7 +53,7 @@ use crate::import::{Author, ClientBaseline, Import, ImportedApps, ImportedIdenti
 use crate::key::SigningKey;
 use crate::ldap::Ldap;
 use crate::ldap::app_password::AppPassword;
-use crate::ldap::posix::Numbering;
+use crate::ldap::posix::{self, Numbering};
 use crate::lease::exemptions::{self, Exemption};
 #[cfg(test)]
 use crate::level::WIDE_TAGS;
@@ -65,9 +65,9 @@ use crate::level::{
     GROUPS, GUARDS, HIDDEN_PROVIDERS, HISTORY, HOSTED_FLOWS, IMPORT_DETAILS, IMPORT_REVOCATIONS,
     IMPORTED_END_DATES, IMPORTED_NAME_IDS, IMPORTS, INDEPENDENCE, INVITATION_END_DATES, INVITATION_PROFILES,
     KEPT_END_DATES, KEYCLOAK_MAPPERS, LARGE_LOGOS, LASTING_USES, LDAP, LDAP_SOURCES, MAILS, OFFBOARDING,
-    ONBOARDING, OPENID, OPERATOR_GRANTORS, PARALLEL_REFRESHES, PROVISIONING, PURGES, REALM_ISSUERS,
-    REQUESTED_CLAIMS, RESOURCE_GUARDS, RESOURCES, RETENTION_DELAY, SAML, SIEM_EVENTS, SIGN_IN_DETAILS, SMS,
-    STATUS_LISTS, STEP_UP, STRICT_MFA, TOMBSTONES, WEBHOOK_HEADERS, WORKLOADS,
+    ONBOARDING, OPENID, OPERATOR_GRANTORS, PARALLEL_REFRESHES, POSIX_ATTRIBUTES, PROVISIONING, PURGES,
+    REALM_ISSUERS, REQUESTED_CLAIMS, RESOURCE_GUARDS, RESOURCES, RETENTION_DELAY, SAML, SIEM_EVENTS,
+    SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, STRICT_MFA, TOMBSTONES, WEBHOOK_HEADERS, WORKLOADS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -311,6 +311,8 @@ tables! {
     PERMISSION_ROLE: () = 0x31, since FIRST, restore FromBackup, times none;
     /// By service account id.
     DIRECTORY: Directory = 0x32, since DIRECTORIES, restore KeepCurrent, times shift;
+    /// By service account id: the SCIM directories that may write POSIX attributes.
+    DIRECTORY_POSIX: () = 0x117, since POSIX_ATTRIBUTES, restore KeepCurrent, times none;
     /// By service account id.
     DIRECTORY_ACTIVITY: Activity = 0x33, since DIRECTORIES, restore OnlyCurrent, times dropped, exempt always;
     /// By directory, then the kind (one byte), `externalId`, NUL, and the id of the user or group.
@@ -630,6 +632,12 @@ tables! {
     POSIX_NUMBER: u32 = 0xea, since LDAP, restore KeepCurrent, times none;
     /// By number (big endian).
     POSIX_OWNER: uuid::Uuid = 0xeb, since LDAP, restore KeepCurrent, times none;
+    /// By client id: only if it serves the attributes of users.
+    CLIENT_ID_RANGES: posix::values::IdRanges = 0x114, since POSIX_ATTRIBUTES, restore FromBackup, times none;
+    /// By user id. Like the next, an index of `USER_ATTRIBUTES`.
+    POSIX_CLAIMS: posix::claims::Claims = 0x115, since POSIX_ATTRIBUTES, restore FromBackup, times none;
+    /// By `u` or `g`, the number, the position (both big endian), and the user id.
+    POSIX_HOLDER: () = 0x116, since POSIX_ATTRIBUTES, restore FromBackup, times none;
     /// By client id.
     CLIENT_CLAIMS: Vec<Mapping> = 0xcc, since CLIENT_OPTIONS, restore FromBackup, times none;
     /// By client id.

@@ -211,7 +211,8 @@ impl DirectoryCommand {
             | Self::SetUserManager { .. }
             | Self::SetGroupManager { .. }
             | Self::Report { .. }
-            | Self::KeepLeaver { .. } => false,
+            | Self::KeepLeaver { .. }
+            | Self::AllowPosix { .. } => false,
             Self::Provision(provision) => provision.frees_space(),
         }
     }

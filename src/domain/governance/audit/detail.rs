@@ -210,7 +210,8 @@ fn read_directory(rows: &dyn Read, account: AccountId, id: ServiceId) -> Result<
     let uid = row.value.provider.map(ProviderUid::new);
     let providers = provider::list(rows, account)?;
     let linked = providers.iter().find(|one| Some(one.value.uid) == uid);
-    Ok(Some(Facts::of_directory(&row.value, linked.map(|one| &one.value.id))))
+    let writes_posix = directory::posix::is_allowed(rows, account, id);
+    Ok(Some(Facts::of_directory(&row.value, linked.map(|one| &one.value.id), writes_posix)))
 }
 
 /// How the principal signed in, if [`Proof::second`] gives no text: with a password, or with a key.

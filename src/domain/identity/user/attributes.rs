@@ -1,10 +1,12 @@
 //! Attributes of users: values that only administrators write, and that applications get as claims.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
 use crate::authority::{Me, permission};
+use crate::ldap::posix::claims;
 use crate::openid::keycloak::subject;
 use crate::rows::tables;
 use crate::{AccountId, Context, Read, Rejection, Reply, Stored, UserId, directory};
@@ -42,21 +44,54 @@ impl Attributes {
         while let Some((key, after_key)) = split_json(rest)
             && let Some((value, after_value)) = split_json(after_key)
         {
-            let name = key.strip_prefix('"').and_then(|key| key.strip_suffix('"'));
-            members.push((name.unwrap_or(key), value));
+            members.push((unquote(key).unwrap_or(key), value));
             rest = after_value;
         }
         members
     }
 
-    /// The key must need no escape in JSON.
-    pub fn has(&self, key: &str) -> bool {
-        self.members().iter().any(|(name, _)| *name == key)
+    /// The value of a key, as the JSON text has it.
+    pub fn member(&self, key: &str) -> Option<&str> {
+        self.members().into_iter().find_map(|(name, value)| (name == key).then_some(value))
+    }
+
+    /// The same object with this JSON text as the value of a key, or without the key.
+    pub(crate) fn with_member(&self, key: &str, value: Option<&str>) -> Result<Self, Rejection> {
+        if self.member(key) == value {
+            return Ok(self.clone());
+        }
+
+        let mut members = BTreeMap::from_iter(self.members());
+        members.remove(key);
+        members.extend(value.map(|value| (key, value)));
+
+        let texts: Vec<_> = members.iter().map(|(name, value)| format!("\"{name}\":{value}")).collect();
+        Self::new(format!("{{{}}}", texts.join(",")))
     }
 
     pub fn is_empty(&self) -> bool {
         self.0 == EMPTY
     }
+}
+
+/// The text between the quotes of a JSON string, with its escapes.
+pub(crate) fn unquote(json: &str) -> Option<&str> {
+    json.strip_prefix('"')?.strip_suffix('"')
+}
+
+/// The items of a JSON list. Any other value is its only item.
+pub(crate) fn items(json: &str) -> Vec<&str> {
+    let Some(mut rest) = json.strip_prefix('[').and_then(|list| list.strip_suffix(']')) else {
+        return vec![json];
+    };
+
+    let mut items = Vec::new();
+    while let Some((item, after)) = split_json(rest) {
+        items.push(item);
+        rest = after;
+    }
+    items.extend(Some(rest).filter(|last| !last.is_empty()));
+    items
 }
 
 /// Splits compact JSON at the `:`, `,` or `}` that ends its first key or value.
@@ -168,9 +203,11 @@ pub(crate) fn replace(
         return Ok(());
     }
     subject::reserve_attributes(context, user, attributes)?;
+    claims::update(context, user, attributes)?;
     tables::USER_ATTRIBUTES.put(context.rows, context.account, key, attributes)
 }
 
 pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
+    claims::forget(context, user)?;
     tables::USER_ATTRIBUTES.set(context.rows, context.account, user.uuid().as_bytes(), None)
 }

@@ -21,6 +21,7 @@ use super::{ItemId, address, author, is_configured, must_be_configured, must_hav
 use crate::audit::changes::BY_INVITATION;
 use crate::authority::{self, Caller};
 use crate::credential::origin::{self, Chosen};
+use crate::credential::ssh_key;
 use crate::effective::{Grantor, Source};
 use crate::federation::exclusive;
 use crate::rows::tables;
@@ -531,6 +532,9 @@ fn record_inviter(
     profile: &Profile,
 ) -> Result<(), Rejection> {
     origin::record_inviter(context, user, (id, inviter), Chosen::FirstAddress)?;
+    if ssh_key::has_any(context, user)? {
+        origin::record_inviter(context, user, (id, inviter), Chosen::Secret)?;
+    }
     crate::provisioning::trust::record_inviter(context, user, id, inviter, profile.name.as_ref())
 }
 

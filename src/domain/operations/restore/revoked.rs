@@ -15,12 +15,13 @@ use uuid::Uuid;
 use super::merge::{Value, Versions, decode};
 use super::terms::Terms;
 use crate::credential::origin::Authors;
-use crate::credential::{LastingRevocation, last_lasting, tombstone};
+use crate::credential::{LastingRevocation, last_lasting, ssh_key, tombstone};
 use crate::federation::restore::Sides;
 use crate::federation::{Identity, identity};
 use crate::openid::client::{Client, ClientKeys};
 use crate::rows::{TableTag, encode, tables};
 use crate::service::ServiceAccount;
+use crate::user::attributes::Attributes;
 use crate::user::{self, User, UserStatus};
 use crate::{
     AccountId, Email, GroupId, Principal, Read, Rejection, Timestamp, UserId, UserName, factor, group, level,
@@ -34,7 +35,8 @@ macro_rules! tags {
 tags! {
     USER, USER_NAME, USER_EMAIL, PASSWORD, AWAITED_PASSWORD, CONFIRMED_EMAIL, VOUCHED_EMAIL, OWN_EMAIL, TRUSTED_EMAIL, FACTOR,
     FAILED_CODES, IDENTITY, OWN_IDENTITY, MAPPED_MEMBER, GROUP_MEMBER, MEMBER_GROUP, CREDENTIAL_AUTHORS, LASTING_REVOCATION,
-    LDAP_PASSWORD_VERSION, SERVICE, OPENID_CLIENT, DEAD_LETTER, NON_OPERATOR_AUTHORS, UNTRUSTED_VALUES
+    LDAP_PASSWORD_VERSION, SERVICE, OPENID_CLIENT, DEAD_LETTER, NON_OPERATOR_AUTHORS, UNTRUSTED_VALUES,
+    USER_ATTRIBUTES
 }
 
 /// The account in the cluster and in the backup. Identities are merged before users, and users before all other tables here.
@@ -68,6 +70,9 @@ impl Revoked<'_> {
                 None
             }
             USER => self.user(row, merged)?,
+            USER_ATTRIBUTES if level::of(self.now)? >= level::POSIX_ATTRIBUTES => {
+                keep_shared_keys(row, merged)?
+            }
             USER_NAME | USER_EMAIL => self.login(table, rest, row)?,
             PASSWORD | AWAITED_PASSWORD if self.keeps_password(user_in(rest)?)? => current(),
             CONFIRMED_EMAIL | VOUCHED_EMAIL | OWN_EMAIL | TRUSTED_EMAIL
@@ -345,4 +350,11 @@ pub(super) fn member_in(table: TableTag, key: &[u8]) -> Result<(GroupId, Princip
 
     let member = key.get(..Principal::KEY_BYTES).and_then(Principal::from_key);
     Ok((group_in(key)?, member.ok_or(Rejection::Damaged)?))
+}
+
+/// Like an API key, an SSH key must be on both sides: an older one was removed, and a newer one would get the rights of the backup.
+fn keep_shared_keys(row: &Versions, merged: Value) -> Result<Value, Rejection> {
+    let Some(saved) = decode::<Attributes>(merged.as_deref())? else { return Ok(None) };
+    let current = decode::<Attributes>(row.current.as_deref())?.unwrap_or_default();
+    encode(&ssh_key::keep_shared(&saved, &current)?).map(Some)
 }

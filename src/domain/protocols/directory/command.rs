@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Directory, DirectoryChanges, GroupChanges, NewDirectory, UserState, activity, handover, index, leavers,
-    lifecycle, provision_group, provision_user,
+    lifecycle, posix, provision_group, provision_user,
 };
 use crate::authority::{Caller, Me, permission, system_only};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec, UNAUDITED};
@@ -45,6 +45,11 @@ pub enum DirectoryCommand {
     KeepLeaver {
         user: UserId,
     },
+    /// Whether a SCIM directory writes the POSIX attributes of its users.
+    AllowPosix {
+        directory: ServiceId,
+        is_allowed: bool,
+    },
 }
 
 /// What a directory does. New variants go at the end.
@@ -71,6 +76,7 @@ impl Rule for DirectoryCommand {
             | Self::SetUserManager { .. }
             | Self::SetGroupManager { .. }
             | Self::KeepLeaver { .. } => spec(Callers::SignedIn),
+            Self::AllowPosix { .. } => Spec::new(level::POSIX_ATTRIBUTES, Callers::SignedIn),
             Self::Provision(_) => spec(Callers::SignedIn).standalone(UNAUDITED).unaudited(),
             Self::Report { .. } | Self::Sweep => spec(Callers::System).standalone(UNAUDITED).unaudited(),
         }
@@ -82,7 +88,8 @@ impl Rule for DirectoryCommand {
             | Self::Update { .. }
             | Self::Delete { .. }
             | Self::SetUserManager { .. }
-            | Self::SetGroupManager { .. } => me.need(permission::EVERYTHING),
+            | Self::SetGroupManager { .. }
+            | Self::AllowPosix { .. } => me.need(permission::EVERYTHING),
             Self::KeepLeaver { user } => me.delete_user(*user),
             // Which users and groups it may change is decided with the change.
             Self::Provision(_) if super::is_one(me.rows(), me.account(), me.principal()) => Ok(()),
@@ -97,7 +104,8 @@ impl Rule for DirectoryCommand {
             | Self::Update { .. }
             | Self::Delete { .. }
             | Self::SetUserManager { .. }
-            | Self::SetGroupManager { .. } => true,
+            | Self::SetGroupManager { .. }
+            | Self::AllowPosix { .. } => true,
             Self::Provision(_) | Self::Report { .. } | Self::Sweep | Self::KeepLeaver { .. } => false,
         })
     }
@@ -108,7 +116,9 @@ impl Rule for DirectoryCommand {
             Self::Delete { directory } => {
                 vec![Effect::creates_or_deletes(NamedObject::Directory(*directory))]
             }
-            Self::Update { directory, .. } => vec![Effect::Changes(Audited::Directory(*directory))],
+            Self::Update { directory, .. } | Self::AllowPosix { directory, .. } => {
+                vec![Effect::Changes(Audited::Directory(*directory))]
+            }
             Self::Provision(
                 Provision::CreateUser { user, state } | Provision::UpdateUser { user, state },
             ) => vec![Effect::SyncsLogin(*user, state)],
@@ -141,6 +151,7 @@ impl Rule for DirectoryCommand {
             Self::Report { directory, error } => activity::report(context, *directory, error.as_deref()),
             Self::Sweep => index::sweep(context),
             Self::KeepLeaver { user } => leavers::keep(context, *user),
+            Self::AllowPosix { directory, is_allowed } => posix::allow(context, *directory, *is_allowed),
         }
     }
 
@@ -152,7 +163,9 @@ impl Rule for DirectoryCommand {
         };
         match self {
             Self::Create(new) => ("directory.create", target(&new.id)),
-            Self::Update { directory, .. } => ("directory.update", target(directory)),
+            Self::Update { directory, .. } | Self::AllowPosix { directory, .. } => {
+                ("directory.update", target(directory))
+            }
             Self::Delete { directory } => ("directory.delete", target(directory)),
             Self::SetUserManager { user, directory } => handed(Principal::User(*user).to_string(), directory),
             Self::SetGroupManager { group, directory } => {

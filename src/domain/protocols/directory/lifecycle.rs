@@ -106,11 +106,12 @@ pub(crate) fn forget(context: &mut Context<'_>, id: ServiceId) -> Result<(), Rej
     configuration::forget(context, &Object::Directory(id))?;
     tables::DIRECTORY.delete(context.rows, context.account, id.uuid().as_bytes());
     tables::DIRECTORY_ACTIVITY.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
+    tables::DIRECTORY_POSIX.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
     index::sweep(context).map(drop)
 }
 
 /// The directory of an LDAP provider changes only with that provider.
-fn of_scim(context: &Context<'_>, id: ServiceId) -> Result<Directory, Rejection> {
+pub(super) fn of_scim(context: &Context<'_>, id: ServiceId) -> Result<Directory, Rejection> {
     let directory = existing(context.rows, context.account, id)?;
     directory.ldap_provider().map_or(Ok(directory), |_| Err(Rejection::NotFound(Noun::Directory)))
 }

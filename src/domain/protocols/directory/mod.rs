@@ -22,6 +22,7 @@ pub mod ldap;
 pub(crate) mod leavers;
 mod lifecycle;
 pub mod listing;
+pub mod posix;
 mod provision_group;
 mod provision_user;
 pub(crate) mod restore;

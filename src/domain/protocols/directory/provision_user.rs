@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::activity;
 use super::users::{self, ManagedUser};
-use super::{Directory, ExternalName, handover, leavers, succession};
+use super::{Directory, ExternalName, handover, leavers, posix, succession};
 use crate::address::is_same;
 use crate::credential::origin;
 use crate::level;
@@ -114,7 +114,8 @@ pub(super) fn create(
     // First, because the new user's own login could hide another user with this `userName`.
     users::set_managed(context, id, Some(&state.row(directory)))?;
     user::insert(context, &new, state.password_from(directory).map(|(hash, _)| hash.clone()), false)?;
-    attributes::replace(context, id, &state.attributes)?;
+    let allowed = posix::restrict(context, directory, id, (&Attributes::default(), &state.attributes))?;
+    attributes::replace(context, id, &allowed)?;
     let user = user::existing(context.rows, context.account, id)?;
     confirm_if_trusted(context, directory, &user)?;
     if state.active == Some(false) {
@@ -208,7 +209,8 @@ pub(super) fn update(
     let mut is_changed = is_edited || view.managed_by.is_none();
     is_changed |= confirm_if_trusted(context, directory, &wanted)?;
     if has_new_attributes {
-        replace_attributes(context, directory, id, &state.attributes)?;
+        let allowed = posix::restrict(context, directory, id, (&view.attributes, &state.attributes))?;
+        replace_attributes(context, directory, id, &allowed)?;
     }
     let target = Principal::User(id).to_string();
     if has_new_ids && wanted == *before {

@@ -6,6 +6,11 @@
 //! # Why numbers are never deleted
 //! Files keep their owner's number, so it must never pass to somebody else. And a user whom a restore brings back owns their
 //! files again.
+//!
+//! An application can also serve the [`values`] in the attributes of users. The counter skips their numbers.
+
+pub mod claims;
+pub mod values;
 
 use std::ops::RangeInclusive;
 
@@ -15,7 +20,7 @@ use uuid::Uuid;
 
 use crate::leader_work::{self, Work};
 use crate::rows::{Table, tables};
-use crate::{AccountId, Context, Read, Rejection, Rows};
+use crate::{AccountId, Context, Read, Rejection, Rows, UserId};
 
 /// The counter of an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,7 +83,9 @@ pub(crate) fn adopt(context: &mut Context<'_>, id: &Uuid, number: u32) -> Result
 
     let is_skipped =
         find(context.rows, context.account)?.is_some_and(|found| (FIRST..found.next).contains(&number));
-    if !is_skipped || owner_of(context.rows, context.account, number)?.is_some() {
+    let is_taken =
+        owner_of(context.rows, context.account, number)?.is_some() || claims::is_claimed(context, number);
+    if !is_skipped || is_taken {
         return Ok(false);
     }
     store(context, id, number).map(|()| true)
@@ -93,6 +100,13 @@ pub(super) fn enable(context: &mut Context<'_>) -> Result<(), Rejection> {
     Ok(())
 }
 
+/// Reads all users again, to index the attributes that an earlier release has stored.
+fn sweep_again(context: &mut Context<'_>) -> Result<(), Rejection> {
+    let numbering = find(context.rows, context.account)?.unwrap_or(Numbering::NEW);
+    save(context.rows, context.account, Numbering { sweep: Numbering::NEW.sweep, ..numbering })?;
+    resume(context).map(drop)
+}
+
 /// Numbers the next page. Returns whether there was one.
 pub(super) fn resume(context: &mut Context<'_>) -> Result<bool, Rejection> {
     let Some(mut numbering) = find(context.rows, context.account)?.filter(|found| found.sweep.is_some())
@@ -101,11 +115,17 @@ pub(super) fn resume(context: &mut Context<'_>) -> Result<bool, Rejection> {
         return Ok(false);
     };
     if let Some(Sweep::Groups(after)) = numbering.sweep {
-        let last = numbering.assign_page(context, &tables::GROUP, after)?;
+        let groups = read_page(context, &tables::GROUP, after)?;
+        let last = numbering.assign_page(context, &groups)?;
         numbering.sweep = Some(if last.is_some() { Sweep::Groups(last) } else { Sweep::Users(None) });
     }
     if let Some(Sweep::Users(after)) = numbering.sweep {
-        let last = numbering.assign_page(context, &tables::USER, after)?;
+        let users = read_page(context, &tables::USER, after)?;
+        for user in &users {
+            claims::index_existing(context, UserId::new(*user))?;
+        }
+
+        let last = numbering.assign_page(context, &users)?;
         numbering.sweep = last.is_some().then_some(Sweep::Users(last));
     }
     save(context.rows, context.account, numbering)?;
@@ -138,7 +158,18 @@ impl Numbering {
 
     /// When the numbers are used up, an entry has no POSIX attributes.
     fn assign(&mut self, context: &mut Context<'_>, id: &Uuid) -> Result<(), Rejection> {
-        if self.next <= LAST && !tables::POSIX_NUMBER.has(context.rows, context.account, id.as_bytes()) {
+        if tables::POSIX_NUMBER.has(context.rows, context.account, id.as_bytes()) {
+            return Ok(());
+        }
+
+        // The steps double, so that a block of any size costs at most 32 look-ups.
+        let mut step = 1_u32;
+        while self.next <= LAST && claims::is_claimed(context, self.next) {
+            self.next = self.next.saturating_add(step);
+            step = step.saturating_mul(2);
+        }
+
+        if self.next <= LAST {
             store(context, id, self.next)?;
             self.next += 1;
         }
@@ -146,20 +177,22 @@ impl Numbering {
     }
 
     /// Returns the last ID of the page, if more may follow.
-    fn assign_page<V: Serialize + DeserializeOwned>(
-        &mut self,
-        context: &mut Context<'_>,
-        table: &Table<V>,
-        after: Option<Uuid>,
-    ) -> Result<Option<Uuid>, Rejection> {
-        let after = after.as_ref().map(|id| id.as_bytes().as_slice());
-        let page = table.scan(context.rows, context.account, &[], after, PAGE)?;
-        let mut last = None;
-        for (key, _) in &page {
-            self.assign(context, last.insert(Uuid::from_slice(key).map_err(|_| Rejection::Damaged)?))?;
+    fn assign_page(&mut self, context: &mut Context<'_>, page: &[Uuid]) -> Result<Option<Uuid>, Rejection> {
+        for id in page {
+            self.assign(context, id)?;
         }
-        Ok(last.filter(|_| page.len() == PAGE))
+        Ok(page.last().copied().filter(|_| page.len() == PAGE))
     }
+}
+
+fn read_page<V: Serialize + DeserializeOwned>(
+    context: &Context<'_>,
+    table: &Table<V>,
+    after: Option<Uuid>,
+) -> Result<Vec<Uuid>, Rejection> {
+    let after = after.as_ref().map(|id| id.as_bytes().as_slice());
+    let page = table.scan(context.rows, context.account, &[], after, PAGE)?;
+    page.iter().map(|(key, _)| Uuid::from_slice(key).map_err(|_| Rejection::Damaged)).collect()
 }
 
 fn store(context: &mut Context<'_>, id: &Uuid, number: u32) -> Result<(), Rejection> {

@@ -183,6 +183,9 @@ pub enum ClientSetting {
 
 /// The feature level that these settings require.
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::IdRanges(_)))) {
+        return level::POSIX_ATTRIBUTES;
+    }
     if settings
         .iter()
         .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::RevokesOnLostClaims(_))))

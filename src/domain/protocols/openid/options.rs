@@ -20,6 +20,7 @@ use super::redirect::RedirectUri;
 use super::resource;
 use crate::authority::{Me, permission};
 use crate::compatibility::WITHHOLDS_SCOPES;
+use crate::ldap::posix::values::{self as posix, IdRanges};
 use crate::ldap::{self, Ldap, LdapChanges};
 use crate::rows::tables;
 use crate::saml::application::{self as saml, Saml, SamlSetting};
@@ -41,6 +42,8 @@ pub struct Options {
     /// See [`proxy::sends_address`]. It is removed with `proxy`.
     pub sends_address: bool,
     pub ldap: Option<Ldap>,
+    /// Only if its tree has the POSIX values in the attributes of users. They are removed with `ldap`.
+    pub id_ranges: Option<IdRanges>,
     pub claims: Vec<Mapping>,
     pub api_access: Option<ApiAccess>,
     pub integration: Integration,
@@ -119,6 +122,7 @@ pub enum ClientOption {
     ContactUrl(Option<Label>),
     WithholdsScopes(bool),
     RevokesOnLostClaims(bool),
+    IdRanges(Option<IdRanges>),
 }
 
 impl Options {
@@ -134,6 +138,7 @@ impl Options {
         options.api_access = options.api_access.filter(|access| *access != ApiAccess::default());
         options.allows_preflights &= options.proxy.is_some();
         options.sends_address &= options.proxy.is_some();
+        options.id_ranges = options.ldap.and(options.id_ranges);
         if options.keycloak.is_none() {
             options.keycloak_extras = KeycloakExtras::default();
         }
@@ -152,6 +157,7 @@ impl Options {
             }
             ClientOption::Proxy(changes) => self.proxy = changes.map(|new| new.applied_to(self.proxy.take())),
             ClientOption::Ldap(changes) => self.ldap = changes.map(|new| new.applied_to(self.ldap)),
+            ClientOption::IdRanges(ranges) => self.id_ranges = ranges,
             ClientOption::Claims(claims) => self.claims = claims,
             ClientOption::ApiService(may) => self.api_access.get_or_insert_default().service = may,
             ClientOption::ApiUser(list) => self.api_access.get_or_insert_default().user = list,
@@ -224,6 +230,7 @@ impl Options {
             || (self.proxy.is_some() && !self.sends_address && before.sends_address)
             || (before.revokes_on_lost_claims && !self.revokes_on_lost_claims)
             || (self.ldap.is_some() && before.ldap.is_none())
+            || (self.id_ranges.is_some() && self.id_ranges != before.id_ranges)
             || (self.profile.is_none() && before.profile.is_some())
             || self.shared_groups != before.shared_groups
             || (self.shares_all_by_default() && !before.shares_all_by_default())
@@ -322,7 +329,10 @@ impl Options {
             let rule = "LDAP requires an access rule; to admit all users, send {\"everyone\": true}";
             return Err(Rejection::invalid("access", rule));
         }
-        Ok(())
+        if self.id_ranges.is_some() && !self.ldap.is_some_and(|ldap| ldap.has_posix) {
+            return Err(Rejection::invalid("ldap.user_attributes", "requires `ldap.posix`"));
+        }
+        self.id_ranges.iter().try_for_each(IdRanges::check)
     }
 }
 
@@ -338,6 +348,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         allows_preflights: proxy::allows_preflights(rows, account, client),
         sends_address: proxy::sends_address(rows, account, client),
         ldap: ldap::of(rows, account, client)?,
+        id_ranges: posix::ranges_of(rows, account, client)?,
         claims: mapping::of(rows, account, client)?,
         api_access: api_access::of(rows, account, client)?,
         integration: integration(rows, account, client)?,
@@ -573,6 +584,7 @@ pub(super) fn store(
         allows_preflights,
         sends_address,
         ldap,
+        id_ranges,
         claims,
         api_access,
         integration,
@@ -605,7 +617,8 @@ pub(super) fn store(
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;
-    ldap::store(context, client, *ldap)
+    ldap::store(context, client, *ldap)?;
+    posix::store_ranges(context, client, *id_ranges)
 }
 
 #[cfg(test)]

@@ -32,6 +32,7 @@ pub(super) fn commands() -> Vec<DirectoryCommand> {
         DirectoryCommand::Report { directory: id, error: Some("text".to_owned()) },
         DirectoryCommand::Sweep,
         DirectoryCommand::KeepLeaver { user: user() },
+        DirectoryCommand::AllowPosix { directory: id, is_allowed: true },
     ]
 }
 

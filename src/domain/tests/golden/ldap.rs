@@ -5,6 +5,8 @@ use crate::AppPasswordId;
 use crate::ldap::LdapCommand;
 use crate::ldap::app_password::{AppPassword, NewAppPassword};
 use crate::ldap::bind::PasswordBind;
+use crate::ldap::posix::claims::{Claim, Claims};
+use crate::ldap::posix::values::IdRanges;
 use crate::ldap::posix::{Numbering, Sweep};
 use crate::openid::assurance::Assurance;
 use crate::openid::client::ClientId;
@@ -46,4 +48,15 @@ pub(super) fn sweeps() -> Vec<Sweep> {
 
 pub(super) fn numbering() -> Numbering {
     Numbering { next: 100_300, sweep: sweeps().pop() }
+}
+
+pub(super) fn id_ranges() -> IdRanges {
+    IdRanges { min_uid: 10_000, max_uid: 59_999, min_gid: 500, max_gid: 9_999 }
+}
+
+pub(super) fn claims() -> Claims {
+    Claims {
+        uid: Some(Claim { number: 20_001, position: 300 }),
+        gid: Some(Claim { number: 513, position: 301 }),
+    }
 }

@@ -112,6 +112,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::ContactUrl(Some(label())),
         ClientOption::WithholdsScopes(true),
         ClientOption::RevokesOnLostClaims(true),
+        ClientOption::IdRanges(Some(super::ldap::id_ranges())),
     ]
 }
 

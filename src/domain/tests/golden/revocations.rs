@@ -83,6 +83,7 @@ const fn heading(kind: Kind) -> &'static str {
         Kind::AppPasswords => "App passwords",
         Kind::Identities => "Identities",
         Kind::Consents => "Consents",
+        Kind::SshKeys => "SSH keys",
     }
 }
 

@@ -185,6 +185,10 @@ pub(super) fn lines(text: &mut String) {
         POSIX_NUMBERING(b"") = ldap::numbering();
         POSIX_NUMBER(b"id") = 100_300;
         POSIX_OWNER(&100_300_u32.to_be_bytes()) = samples::uuid(1);
+        CLIENT_ID_RANGES(b"id") = ldap::id_ranges();
+        POSIX_CLAIMS(b"id") = ldap::claims();
+        POSIX_HOLDER(b"id") = ();
+        DIRECTORY_POSIX(b"id") = ();
         CLIENT_CLAIMS(b"id") = access::claims();
         CLIENT_API_ACCESS(b"id") = access::api_access();
         CLIENT_INTEGRATION(b"id") = access::integration();

@@ -46,6 +46,7 @@ pub(super) fn administration() -> BoxedStrategy<Action> {
     let fixed = vec![
         create(FIRST + 1),
         Action::Directory(DirectoryCommand::Update { directory: id, changes }),
+        Action::Directory(DirectoryCommand::AllowPosix { directory: id, is_allowed: true }),
         Action::Directory(DirectoryCommand::Delete { directory: id }),
         Action::AddApiKey { service: id, key: key(9) },
         Action::RevokeApiKey { service: id, key: key(FIRST).id },

@@ -6,6 +6,7 @@
 
 use super::{Address, AuthorSet, Authors, Chosen, authors_of, sources};
 use crate::authority::Caller;
+use crate::credential::ssh_key;
 use crate::federation::{identity, sessions};
 use crate::operator::{self, Rights};
 use crate::rows::tables;
@@ -153,6 +154,7 @@ pub(crate) fn forget_if_locked_out(context: &mut Context<'_>, user: UserId) -> R
     if authors.may_read_email()
         || factors.iter().any(|one| authors.since <= one.created_at)
         || identities.iter().any(|one| authors.since <= one.created_at)
+        || ssh_key::has_any(context, user)?
     {
         return Ok(());
     }

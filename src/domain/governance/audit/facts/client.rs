@@ -1,6 +1,7 @@
 //! The facts of an application.
 
 use super::{Facts, Value};
+use crate::ldap::posix::values::IdRanges;
 use crate::openid::access::Access;
 use crate::openid::api_access::ApiAccess;
 use crate::openid::client::{Client, ClientKeys, GroupsClaim};
@@ -149,6 +150,7 @@ fn of_options(options: &Options) -> Facts {
         allows_preflights,
         sends_address,
         ldap,
+        id_ranges,
         claims,
         api_access,
         integration: Integration { always_scopes, refresh_idle, allows_http, recipe },
@@ -184,6 +186,7 @@ fn of_options(options: &Options) -> Facts {
         .with_flag("proxy.sends_address", *sends_address)
         .with_flag("ldap", ldap.is_some())
         .with_flag("ldap.posix", matches!(ldap, Some(ldap::Ldap { has_posix: true })))
+        .with_section("ldap.user_attributes", id_ranges.map(of_id_ranges))
         .with_section("api_access", api_access.as_ref().map(of_api_access))
         .with_list("always_scopes", always_scopes)
         .with_optional("refresh_idle_seconds", refresh_idle.map(Lifetime::seconds))
@@ -220,6 +223,14 @@ fn of_api_access(access: &ApiAccess) -> Facts {
     let entries = user.iter().flat_map(|permissions| permissions.iter().map(ToString::to_string));
     let sign_in = user.as_ref().map(|_| "(sign-in)".to_owned());
     Facts::default().with_flag("service", *service).with_list("user", sign_in.into_iter().chain(entries))
+}
+
+fn of_id_ranges(IdRanges { min_uid, max_uid, min_gid, max_gid }: IdRanges) -> Facts {
+    Facts::default()
+        .with("min_uid", min_uid)
+        .with("max_uid", max_uid)
+        .with("min_gid", min_gid)
+        .with("max_gid", max_gid)
 }
 
 fn of_proxy(proxy: &Proxy) -> Facts {

@@ -139,6 +139,7 @@ impl Facts {
     pub(in crate::governance::audit) fn of_directory(
         directory: &Directory,
         provider: Option<&ProviderId>,
+        writes_posix: bool,
     ) -> Self {
         let Directory { id: _, provider: _, created_at: _, updated_at: _, name, trusted_domains, passwords } =
             directory;
@@ -147,6 +148,7 @@ impl Facts {
             .with_optional("provider", provider)
             .with_list("trusted_domains", trusted_domains)
             .with_flag("passwords", *passwords)
+            .with_flag("posix_attributes", writes_posix)
     }
 
     pub(in crate::governance::audit) fn of_attributes(attributes: &Attributes) -> Self {

@@ -13,11 +13,12 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 10] = [
+const REASONS: [(&str, &[&str]); 11] = [
     (
         "It lets old records go, which no guard reads. The tests of requests have its histories.",
         &["Trail ConfirmRetention"],
     ),
+    ("It changes one setting of a directory. `posix_attributes` tests it.", &["Directory AllowPosix"]),
     ("It hides an alert, which no guard reads.", &["Alert"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
