@@ -52,6 +52,10 @@ impl OptionsPatch {
             Patch::Set(proxy) => proxy.flag_options(names.rows)?,
             Patch::Keep | Patch::Remove => [None, None],
         };
+        let id_ranges = match &self.ldap {
+            Patch::Set(ldap) => ldap.ranges_option(names.rows)?,
+            Patch::Keep | Patch::Remove => None,
+        };
         let options = [
             changed(self.access.try_map(|body| body.changes(names))?).map(ClientOption::Access),
             changed(self.shared_groups.try_map(|body| body.parse(names))?).map(ClientOption::SharedGroups),
@@ -60,6 +64,7 @@ impl OptionsPatch {
             preflight,
             address,
             changed(self.ldap).map(|body| ClientOption::Ldap(body.as_ref().map(LdapBody::changes))),
+            id_ranges,
             self.claims.try_map(claims)?.or(Vec::new()).map(ClientOption::Claims),
         ];
         let launcher = self.launcher.or(LauncherPatch::REMOVE).map(LauncherPatch::options).transpose()?;
@@ -152,7 +157,7 @@ impl OptionsView {
             launcher: launcher::LauncherView::new(&options.launcher),
             saml: options.saml.as_ref().map(saml::SamlView::new),
             proxy: options.proxy.as_ref().map(|proxy| ProxyBody::new(proxy, options)),
-            ldap: options.ldap.map(LdapBody::new),
+            ldap: options.ldap.map(|ldap| LdapBody::new(ldap, options.id_ranges)),
             claims: unless_empty(options.claims.iter().map(ClaimBody::new).collect()),
             api_access: options.api_access.as_ref().map(api_access::ApiAccessView::new),
             always_scopes: unless_empty(texts(&integration.always_scopes)),

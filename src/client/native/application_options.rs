@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::ops::RangeInclusive;
 
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
@@ -265,9 +266,33 @@ pub struct LdapTree {
     /// Whether users and groups have the attributes of `posixAccount` and `posixGroup`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub posix: Option<bool>,
+    /// Serves the POSIX values and SSH keys in the attributes of users, with numbers in these ranges. `Some(None)` turns that off.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_attributes: Option<Option<IdRanges>>,
     /// The base DN, in a response.
     #[serde(skip_serializing)]
     pub base_dn: Option<String>,
+}
+
+/// The numbers that an LDAP tree serves from the attributes of users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct IdRanges {
+    /// The lowest `uidNumber`.
+    pub min_uid: u32,
+    /// The highest `uidNumber`.
+    pub max_uid: u32,
+    /// The lowest `gidNumber`.
+    pub min_gid: u32,
+    /// The highest `gidNumber`.
+    pub max_gid: u32,
+}
+
+impl IdRanges {
+    /// Neither range may have 0.
+    pub const fn new(uids: RangeInclusive<u32>, gids: RangeInclusive<u32>) -> Self {
+        Self { min_uid: *uids.start(), max_uid: *uids.end(), min_gid: *gids.start(), max_gid: *gids.end() }
+    }
 }
 
 /// A claim mapping. It has either `from` or `value`.

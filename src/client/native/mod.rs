@@ -93,8 +93,8 @@ pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccou
 pub use alerts::{Alert, AlertSettings, AlertsRule};
 pub use app_passwords::{AppPassword, AppPasswords, CreatedAppPassword};
 pub use application_options::{
-    AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, KeycloakFormat,
-    KeycloakMapper, Launcher, LdapTree, SharedGroups, UserApplication,
+    AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, IdRanges,
+    KeycloakFormat, KeycloakMapper, Launcher, LdapTree, SharedGroups, UserApplication,
 };
 pub use applications::{
     Application, ApplicationChanges, ApplicationClaims, ApplicationKind, ApplicationSecret,

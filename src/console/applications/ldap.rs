@@ -9,7 +9,8 @@ use super::kind::Endpoint;
 use crate::api::openid::visit;
 use crate::app::ldap::{groups_dn, people_dn, reader_dn};
 use crate::config::{LdapPorts, host_of};
-use crate::controls::{FLAG, Field, ON, Values};
+use crate::controls::{FLAG, Field, Input, ON, Values};
+use crate::domain::ldap::posix::values::MAX_NUMBER;
 use crate::domain::openid::client::ClientId;
 use crate::domain::{Rejection, ldap};
 use crate::page::Page;
@@ -27,7 +28,29 @@ pub(super) const POSIX: Field = Field::new(
     "For Linux logins: uidNumber, gidNumber, homeDirectory, loginShell and memberUid.",
 );
 
-pub(super) const FIELDS: [Field; 2] = [ENABLED, POSIX];
+const USER_ATTRIBUTES: Field = Field::new(
+    "user_attributes",
+    "Use the attributes of users",
+    FLAG,
+    "Serves their uidNumber, gidNumber, homeDirectory, loginShell and sshPublicKey. It requires POSIX attributes and both ranges.",
+);
+
+const NUMBER: Input = Input::Number(1, MAX_NUMBER as u64, "");
+const MIN_UID: Field =
+    Field::new("min_uid", "Lowest UID", NUMBER, "Leave out the UIDs of the hosts' own users.");
+const MAX_UID: Field =
+    Field::new("max_uid", "Highest UID", NUMBER, "A user outside the range gets a generated UID.");
+const MIN_GID: Field = Field::new(
+    "min_gid",
+    "Lowest GID",
+    NUMBER,
+    "Leave out the GIDs of the hosts' own groups, such as sudo and docker.",
+);
+const MAX_GID: Field =
+    Field::new("max_gid", "Highest GID", NUMBER, "A user outside the range gets a generated GID.");
+const BOUNDS: [Field; 4] = [MIN_UID, MAX_UID, MIN_GID, MAX_GID];
+
+pub(super) const FIELDS: [Field; 7] = [ENABLED, POSIX, USER_ATTRIBUTES, MIN_UID, MAX_UID, MIN_GID, MAX_GID];
 
 /// What the application's LDAP settings ask for, filled in.
 #[derive(Template)]
@@ -73,15 +96,27 @@ pub(super) fn add_values(values: &mut Values, client: &Value) {
     let switch = |is_on: bool| if is_on { ON } else { "" };
     values.set(ENABLED.name, switch(client.get("ldap").is_some()));
     values.set(POSIX.name, switch(client.pointer("/ldap/posix") == Some(&Value::Bool(true))));
+
+    let ranges = client.pointer("/ldap/user_attributes");
+    values.set(USER_ATTRIBUTES.name, switch(ranges.is_some()));
+    for Field { name, .. } in BOUNDS {
+        values
+            .set(name, ranges.and_then(|ranges| ranges.get(name)).map(Value::to_string).unwrap_or_default());
+    }
 }
 
 /// Turns the switches of a form into the member `ldap` of its patch. A client without an access rule allows all users, and LDAP
 /// requires a rule that says so.
 pub(super) fn nest(patch: &mut Map<String, Value>, typed: &Values, has_access_rule: bool) {
-    if FIELDS.map(|field| patch.remove(field.name)) == [None, None] {
+    if FIELDS.map(|field| patch.remove(field.name)).iter().all(Option::is_none) {
         return;
     }
-    let ldap = (typed.text(ENABLED.name) == ON).then(|| json!({"posix": typed.text(POSIX.name) == ON}));
+
+    // The API rejects 0 with the rule for the ranges.
+    let bound = |field: Field| (field.name, typed.text(field.name).trim().parse::<u32>().unwrap_or_default());
+    let ranges = (typed.text(USER_ATTRIBUTES.name) == ON).then(|| Value::from_iter(BOUNDS.map(bound)));
+    let ldap = (typed.text(ENABLED.name) == ON)
+        .then(|| json!({"posix": typed.text(POSIX.name) == ON, "user_attributes": ranges}));
     if ldap.is_some() && !has_access_rule {
         patch.insert("access".to_owned(), json!({"everyone": true}));
     }

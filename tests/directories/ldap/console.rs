@@ -47,6 +47,25 @@ async fn ldap_is_added_to_an_application_and_removed() {
 }
 
 #[tokio::test]
+async fn the_attributes_of_users_are_served_once_both_ranges_are_entered() {
+    let it = Company::new().await;
+    let mut ada = Visitor::sign_in(&World::new(), &it.account, &it.account.email).await;
+    let form = ada.get("/applications/wiki?tab=ldap").await.form("/settings");
+    let form = form.with(&[
+        ("posix", "true"),
+        ("user_attributes", "true"),
+        ("min_uid", "1000"),
+        ("max_uid", "1999"),
+    ]);
+
+    form.clone().submit(&mut ada).await.answers(422, "between 1 and");
+    form.with(&[("min_gid", "500"), ("max_gid", "599")]).submit(&mut ada).await.says("was saved");
+
+    let ranges = json!({"min_uid": 1000, "max_uid": 1999, "min_gid": 500, "max_gid": 599});
+    assert_eq!(it.call("GET", "/clients/wiki").await.json["ldap"]["user_attributes"], ranges);
+}
+
+#[tokio::test]
 async fn a_user_creates_an_app_password_and_either_side_revokes_it() {
     let (it, world) = (Company::new().await, World::new());
     let mut cleo = Visitor::sign_in(&world, &it.account, "cleo").await;

@@ -235,6 +235,7 @@ impl Connection {
         let key = find(&tree, &parse(&compare.dn)?)?;
         let unknown = "There is no such attribute. To check a password, bind as the user.";
         let attribute = Attribute::named(&compare.attribute)
+            .filter(|named| tree.knows(*named))
             .ok_or_else(|| Error::new(ResultCode::UNDEFINED_ATTRIBUTE_TYPE, unknown))?;
         let check = Check::equal(attribute, compare.value.expose(), Some(&tree))?;
         let code = match Entry::of(&tree, key)?.map(|entry| check.test(&entry)).transpose()?.flatten() {

@@ -6,11 +6,13 @@ use conclave_ldap::{EntryWriter, oid};
 
 use super::members::Members;
 use super::schema::{
-    Attribute, GROUP_CLASSES, OBJECT_CLASSES, POSIX_GROUP_CLASS, POSIX_USER_CLASS, USER_CLASSES,
+    Attribute, GROUP_CLASSES, OBJECT_CLASSES, POSIX_GROUP_CLASS, POSIX_USER_CLASS, SSH_USER_CLASS,
+    USER_CLASSES,
 };
 use super::tree::{GROUPS, Key, PEOPLE, Person, Tree, groups_dn, people_dn, text};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::group::Group;
+use crate::domain::ldap::posix::values::{HOME_DIRECTORY, LOGIN_SHELL};
 use crate::domain::{Rejection, Timestamp};
 
 pub(super) struct Entry<'t> {
@@ -164,23 +166,60 @@ impl Selection {
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "a user has no other attributes")]
 fn of_user(tree: &Tree, person: &Person, attribute: Attribute) -> Result<Vec<String>, Rejection> {
-    let Person { user, login, .. } = person;
-    let number = || if is_unix_login(login) { tree.number_of(user.id.uuid()) } else { Ok(None) };
+    let user = &person.user;
     let value = match attribute {
-        Attribute::ObjectClass => return Ok(classes(&USER_CLASSES, number()?.and(Some(POSIX_USER_CLASS)))),
+        Attribute::ObjectClass => {
+            let mut all = classes(&USER_CLASSES, find_number(tree, person)?.and(Some(POSIX_USER_CLASS)));
+            if !of_unix_account(tree, person, Attribute::SshPublicKey)?.is_empty() {
+                all.push(SSH_USER_CLASS.to_owned());
+            }
+            return Ok(all);
+        }
         Attribute::MemberOf => {
             let groups = tree.groups_of(user.id)?.into_iter().filter_map(|id| tree.group(id).transpose());
             return groups.map(|group| tree.group_dn(&group?)).collect();
         }
-        Attribute::UidNumber | Attribute::GidNumber => number()?.map(|number| number.to_string()),
-        Attribute::HomeDirectory => number()?.map(|_| format!("/home/{login}")),
-        Attribute::LoginShell => number()?.map(|_| "/bin/bash".to_owned()),
+        Attribute::UidNumber
+        | Attribute::GidNumber
+        | Attribute::HomeDirectory
+        | Attribute::LoginShell
+        | Attribute::SshPublicKey => return of_unix_account(tree, person, attribute),
         Attribute::EntryUuid => Some(user.id.to_string()),
         Attribute::CreateTimestamp => Some(generalized_time(user.created_at)),
         Attribute::ModifyTimestamp => Some(generalized_time(user.updated_at)),
         _ => person.find_name(attribute),
     };
     Ok(Vec::from_iter(value))
+}
+
+/// A value from the user's attributes if the tree serves it, or else the generated one.
+#[expect(clippy::wildcard_enum_match_arm, reason = "a Unix account has no other attributes")]
+fn of_unix_account(tree: &Tree, person: &Person, attribute: Attribute) -> Result<Vec<String>, Rejection> {
+    if !tree.knows(attribute) {
+        return Ok(Vec::new());
+    }
+    let Some(generated) = find_number(tree, person)? else { return Ok(Vec::new()) };
+
+    let id = person.user.id;
+    let own = tree.posix_values();
+    let path = |key| own.map_or(Ok(None), |own| own.path(id, key));
+
+    let value = match attribute {
+        Attribute::UidNumber => own.map_or(Ok(None), |own| own.uid(id))?.unwrap_or(generated).to_string(),
+        Attribute::GidNumber => own.map_or(Ok(None), |own| own.gid(id))?.unwrap_or(generated).to_string(),
+        Attribute::HomeDirectory => {
+            path(HOME_DIRECTORY)?.unwrap_or_else(|| format!("/home/{}", person.login))
+        }
+        Attribute::LoginShell => path(LOGIN_SHELL)?.unwrap_or_else(|| "/bin/bash".to_owned()),
+        Attribute::SshPublicKey => return own.map_or(Ok(Vec::new()), |own| own.ssh_keys(id)),
+        _ => return Ok(Vec::new()),
+    };
+    Ok(vec![value])
+}
+
+/// The generated number. A user without one is no Unix account.
+fn find_number(tree: &Tree, person: &Person) -> Result<Option<u32>, Rejection> {
+    if is_unix_login(&person.login) { tree.number_of(person.user.id.uuid()) } else { Ok(None) }
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "a group has no other attributes")]

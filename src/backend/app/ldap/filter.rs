@@ -59,7 +59,8 @@ pub(super) fn matches(filter: &Filter<Check>, entry: &Entry<'_>) -> Result<bool,
 
 impl Check {
     fn new(Assertion { attribute, test }: &Assertion, tree: Option<&Tree>) -> Result<Self, Rejection> {
-        let Some(attribute) = Attribute::named(attribute) else { return Ok(Self::Undefined) };
+        let known = Attribute::named(attribute).filter(|named| tree.is_none_or(|tree| tree.knows(*named)));
+        let Some(attribute) = known else { return Ok(Self::Undefined) };
         Ok(match test {
             Test::Present => Self::Present(attribute),
             Test::Equal(value) | Test::Approximate(value) => Self::equal(attribute, value, tree)?,
@@ -82,6 +83,9 @@ impl Check {
         let Ok(text) = str::from_utf8(value) else { return Ok(Self::Undefined) };
         if let Syntax::Integer | Syntax::Time = attribute.syntax() {
             return Ok(Self::within(attribute, value, Ordering::Equal));
+        }
+        if attribute.syntax() == Syntax::Octets {
+            return Ok(Self::Exact(attribute, text.to_owned()));
         }
         if let Some(tree) = tree.filter(|tree| attribute == Attribute::MemberUid && tree.has_posix) {
             let groups = tree.person_named(text)?.map(|person| tree.groups_of(person.user.id));
@@ -135,6 +139,7 @@ impl Check {
             | Syntax::Dn
             | Syntax::Oid
             | Syntax::Uuid
+            | Syntax::Octets
             | Syntax::AttributeType
             | Syntax::ObjectClass => None,
         };

@@ -8,11 +8,14 @@ use conclave_ldap::{Filter, Scope, TextTest, fold};
 use super::candidates::Candidates;
 use super::filter::Check;
 use super::index::Index;
-use super::schema::{Attribute, GROUP_CLASSES, POSIX_GROUP_CLASS, POSIX_USER_CLASS, USER_CLASSES};
+use super::schema::{
+    Attribute, GROUP_CLASSES, POSIX_GROUP_CLASS, POSIX_USER_CLASS, SSH_USER_CLASS, USER_CLASSES,
+};
 use super::tree::{Key, Kind, Tree};
 use crate::domain::Rejection;
 use crate::domain::effective::Entitlement;
 use crate::domain::ldap::posix;
+use crate::domain::ldap::posix::claims::{self, NumberKind};
 use crate::domain::openid::options::SharedGroups;
 
 pub(super) struct Planner<'p> {
@@ -148,14 +151,43 @@ impl<'p> Planner<'p> {
             (Check::SameDn(Attribute::EntryDn, dn), _) => {
                 Candidates::of(tree.find(dn)?.filter(|key| kind.is_of(*key)))
             }
-            (Check::Within(Attribute::UidNumber | Attribute::GidNumber, range), _)
+            (Check::Within(attribute @ (Attribute::UidNumber | Attribute::GidNumber), range), _)
                 if range.start() == range.end() =>
             {
                 let number = u32::try_from(*range.start()).unwrap_or_default();
-                Candidates::of(posix::owner_of(&tree.rows, tree.account, number)?.map(|id| kind.key_of(id)))
+                self.plan_number(kind, *attribute, number)?
             }
             _ => self.read_index(kind, check).map_or_else(|| Candidates::all(kind), Candidates::of),
         })
+    }
+
+    fn plan_number(
+        &mut self,
+        kind: Kind,
+        attribute: Attribute,
+        number: u32,
+    ) -> Result<Candidates, Rejection> {
+        let Tree { rows, account, .. } = self.tree;
+        let mut candidates =
+            Candidates::of(posix::owner_of(rows, *account, number)?.map(|id| kind.key_of(id)));
+        if kind == Kind::Group || self.tree.posix_values().is_none() {
+            return Ok(candidates);
+        }
+
+        // A UID can also be the GID of a private group.
+        let mut holders = Vec::from_iter(claims::first_holder(rows, *account, (NumberKind::Uid, number))?);
+        if attribute == Attribute::GidNumber {
+            let members = claims::list_holders(rows, *account, (NumberKind::Gid, number), self.budget + 1)?;
+            if members.len() > self.budget {
+                self.budget /= 2;
+                return Ok(Candidates::all(kind));
+            }
+            self.budget -= members.len();
+            holders.extend(members);
+        }
+
+        candidates.add(Candidates::of(holders.iter().map(|holder| Key::User(holder.user))));
+        Ok(candidates)
     }
 
     /// `None` if the index cannot tell, or has more matches than the budget allows.
@@ -195,7 +227,7 @@ impl<'p> Planner<'p> {
     const fn may_have(&self, kind: Kind, attribute: Attribute) -> bool {
         use Attribute::{
             Dc, Description, DisplayName, GidNumber, GivenName, HomeDirectory, LoginShell, Mail, Member,
-            MemberOf, MemberUid, Ou, Sn, Uid, UidNumber,
+            MemberOf, MemberUid, Ou, Sn, SshPublicKey, Uid, UidNumber,
         };
         let is_posix = matches!(attribute, UidNumber | GidNumber | HomeDirectory | LoginShell | MemberUid);
         match kind {
@@ -203,7 +235,7 @@ impl<'p> Planner<'p> {
             Kind::User => !matches!(attribute, Dc | Ou | Description | Member | MemberUid),
             Kind::Group => !matches!(
                 attribute,
-                Dc | Ou | Uid | Sn | GivenName | DisplayName | Mail | UidNumber | MemberOf
+                Dc | Ou | Uid | Sn | GivenName | DisplayName | Mail | UidNumber | MemberOf | SshPublicKey
             ),
         }
     }
@@ -213,7 +245,10 @@ impl<'p> Planner<'p> {
             Kind::User => (&USER_CLASSES[..], POSIX_USER_CLASS),
             Kind::Group => (&GROUP_CLASSES[..], POSIX_GROUP_CLASS),
         };
-        usual.iter().any(|class| test.matches(class)) || (self.tree.has_posix && test.matches(posix))
+        let has_keys = kind == Kind::User && self.tree.knows(Attribute::SshPublicKey);
+        usual.iter().any(|class| test.matches(class))
+            || (self.tree.has_posix && test.matches(posix))
+            || (has_keys && test.matches(SSH_USER_CLASS))
     }
 }
 

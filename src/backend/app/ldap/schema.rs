@@ -1,4 +1,4 @@
-//! The attributes and object classes of the entries, as RFC 4512, 4519, 2798, 4530, 5020 and 2307 define them.
+//! The attributes and object classes of the entries, as RFC 4512, 4519, 2798, 4530, 5020 and 2307 define them, and OpenSSH-LPK.
 
 /// How the values of an attribute are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -9,6 +9,7 @@ pub(super) enum Syntax {
     Time,
     Oid,
     Uuid,
+    Octets,
     AttributeType,
     ObjectClass,
 }
@@ -68,6 +69,7 @@ attributes! {
     GidNumber: "gidNumber", "1.3.6.1.1.1.1.1", Integer, User;
     HomeDirectory: "homeDirectory", "1.3.6.1.1.1.1.3", Text, User;
     LoginShell: "loginShell", "1.3.6.1.1.1.1.4", Text, User;
+    SshPublicKey: "sshPublicKey", "1.3.6.1.4.1.24552.500.1.1.1.13", Octets, User;
     MemberOf: "memberOf", "1.2.840.113556.1.2.102", Dn, User;
     Member: "member", "2.5.4.31", Dn, User;
     MemberUid: "memberUid", "1.3.6.1.1.1.1.12", Text, User;
@@ -150,6 +152,7 @@ impl Attribute {
             Syntax::Time => "generalizedTimeMatch ORDERING generalizedTimeOrderingMatch",
             Syntax::Oid => "objectIdentifierMatch",
             Syntax::Uuid => "UUIDMatch",
+            Syntax::Octets => "octetStringMatch",
             Syntax::AttributeType | Syntax::ObjectClass => "objectIdentifierFirstComponentMatch",
         };
         let syntax = match syntax {
@@ -159,6 +162,7 @@ impl Attribute {
             Syntax::Time => "1.3.6.1.4.1.1466.115.121.1.24",
             Syntax::Oid => "1.3.6.1.4.1.1466.115.121.1.38",
             Syntax::Uuid => "1.3.6.1.1.16.1",
+            Syntax::Octets => "1.3.6.1.4.1.1466.115.121.1.40",
             Syntax::AttributeType => "1.3.6.1.4.1.1466.115.121.1.3",
             Syntax::ObjectClass => "1.3.6.1.4.1.1466.115.121.1.37",
         };
@@ -170,7 +174,7 @@ impl Attribute {
 
 /// The values of `objectClasses` in the subschema, with only the attributes that occur here. As in RFC 2307bis, `posixGroup` is
 /// auxiliary, and a group may be empty.
-pub(super) const OBJECT_CLASSES: [&str; 12] = [
+pub(super) const OBJECT_CLASSES: [&str; 13] = [
     "( 2.5.6.0 NAME 'top' ABSTRACT MUST objectClass )",
     "( 2.5.20.1 NAME 'subschema' AUXILIARY MAY ( cn $ attributeTypes $ objectClasses ) )",
     "( 0.9.2342.19200300.100.4.13 NAME 'domain' SUP top STRUCTURAL MUST dc )",
@@ -183,6 +187,7 @@ pub(super) const OBJECT_CLASSES: [&str; 12] = [
     "( 1.3.6.1.1.1.2.0 NAME 'posixAccount' SUP top AUXILIARY MUST ( cn $ uid $ uidNumber $ gidNumber $ homeDirectory ) \
      MAY loginShell )",
     "( 1.3.6.1.1.1.2.2 NAME 'posixGroup' SUP top AUXILIARY MUST gidNumber MAY memberUid )",
+    "( 1.3.6.1.4.1.24552.500.1.1.2.0 NAME 'ldapPublicKey' SUP top AUXILIARY MAY ( sshPublicKey $ uid ) )",
     // No entry has these: see `Usage::Absent`.
     "( 2.5.6.17 NAME 'groupOfUniqueNames' SUP top STRUCTURAL MUST ( uniqueMember $ cn ) )",
     "( 1.3.6.1.1.1.2.1 NAME 'shadowAccount' SUP top AUXILIARY MUST uid MAY shadowExpire )",
@@ -190,5 +195,6 @@ pub(super) const OBJECT_CLASSES: [&str; 12] = [
 
 pub(super) const USER_CLASSES: [&str; 4] = ["top", "person", "organizationalPerson", "inetOrgPerson"];
 pub(super) const POSIX_USER_CLASS: &str = "posixAccount";
+pub(super) const SSH_USER_CLASS: &str = "ldapPublicKey";
 pub(super) const GROUP_CLASSES: [&str; 2] = ["top", "groupOfNames"];
 pub(super) const POSIX_GROUP_CLASS: &str = "posixGroup";

@@ -9,6 +9,7 @@ use super::schema::Attribute;
 use crate::domain::effective::{self, Audience, Entitlement};
 use crate::domain::group::ldap_name::LdapNames;
 use crate::domain::group::{self, Group, nested};
+use crate::domain::ldap::posix::values::{self, IdRanges, PosixValues};
 use crate::domain::ldap::{self, posix};
 use crate::domain::openid::access::{self, Access};
 use crate::domain::openid::client::{self, ClientId, ClientType};
@@ -32,6 +33,8 @@ pub(super) struct Tree {
     /// The only user in it, if that user has bound.
     pub(super) viewer: Option<UserId>,
     pub(super) has_posix: bool,
+    /// Only if it serves the POSIX values in the attributes of users.
+    id_ranges: Option<IdRanges>,
 }
 
 /// Identifies an entry. A search returns entries in this order. Cookies hold it, so new variants go at the end.
@@ -176,6 +179,7 @@ impl Tree {
             client_type: found.client_type,
             viewer: None,
             has_posix: settings.has_posix,
+            id_ranges: values::ranges_of(&rows, account, client)?,
             rows,
             now,
             account,
@@ -293,7 +297,17 @@ impl Tree {
         attribute == Attribute::Member || (attribute == Attribute::MemberUid && self.has_posix)
     }
 
-    /// The POSIX number of a user or group.
+    /// Whether filters know the attribute. An unknown one matches nothing, even when negated.
+    pub(super) fn knows(&self, attribute: Attribute) -> bool {
+        attribute != Attribute::SshPublicKey || self.id_ranges.is_some()
+    }
+
+    /// `None` unless the application has opted in.
+    pub(super) fn posix_values(&self) -> Option<PosixValues<'_>> {
+        self.id_ranges.map(|ranges| PosixValues { rows: &self.rows, account: self.account, ranges })
+    }
+
+    /// The generated POSIX number of a user or group.
     pub(super) fn number_of(&self, id: &Uuid) -> Result<Option<u32>, Rejection> {
         if self.has_posix { posix::number_of(&self.rows, self.account, id) } else { Ok(None) }
     }

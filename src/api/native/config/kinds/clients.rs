@@ -263,6 +263,9 @@ fn update(scope: Scope<'_>, stored: &Client, new: &NewClient) -> Result<Vec<Open
     {
         set(proxy, "sends_address", options.sends_address);
     }
+    if let Some(Value::Object(ldap)) = changed.get_mut("ldap").filter(|_| old_options.id_ranges.is_some()) {
+        ldap.entry("user_attributes").or_insert(Value::Null);
+    }
     if let (Some(Value::Object(after)), Some(Value::Object(before))) =
         (changed.get_mut("keycloak"), old.get("keycloak"))
     {
