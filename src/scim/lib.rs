@@ -15,6 +15,7 @@ pub mod offboarding;
 pub mod outbound;
 mod patch;
 mod path;
+pub mod posix;
 mod query;
 pub mod resource;
 pub mod schema;

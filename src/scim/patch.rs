@@ -7,9 +7,11 @@ mod tests;
 use serde_json::Value;
 
 use crate::path::{self, Path};
+use crate::posix::PosixEdit;
 use crate::schema::{self, Mutability, ResourceType};
 use crate::{Error, ErrorKind, Filter, MemberChange, Object, members, resource, value};
-use edit::{Edit, Op};
+use edit::Edit;
+pub(crate) use edit::Op;
 
 /// The operations of one request. It has no `Debug`, because it may contain a password.
 pub struct Patch {
@@ -18,6 +20,7 @@ pub struct Patch {
     /// The bytes of the paths and values in `edits`.
     bytes: usize,
     members: Vec<MemberChange>,
+    posix: Vec<PosixEdit>,
     /// The attribute of [`Patch::parse_only`].
     only: Option<&'static str>,
 }
@@ -54,6 +57,7 @@ impl Patch {
         for edit in &self.edits {
             edit.apply(&mut resource)?;
         }
+        PosixEdit::apply_all(&self.posix, &mut resource);
         if let Some(missing) = resource::missing(self.of, &resource) {
             return Err(ErrorKind::Mutability.because(format!("{} cannot be removed.", missing.name)));
         }
@@ -73,7 +77,7 @@ impl Patch {
     }
 
     const fn new(of: ResourceType, only: Option<&'static str>) -> Self {
-        Self { of, edits: Vec::new(), bytes: 0, members: Vec::new(), only }
+        Self { of, edits: Vec::new(), bytes: 0, members: Vec::new(), posix: Vec::new(), only }
     }
 
     fn read(&mut self, body: &[u8]) -> Result<(), Error> {
@@ -135,6 +139,9 @@ impl Patch {
     }
 
     fn at(&mut self, op: Op, text: &str, value: &Value, origin: Origin) -> Result<(), Error> {
+        if self.of == ResourceType::User {
+            self.posix.extend(PosixEdit::parse(op, text, value));
+        }
         if path::is_extension(text) && (op == Op::Remove || value.is_null()) {
             let remove = |attribute| Edit::remove(Path { attribute, sub: None });
             return self.of.extension().iter().map(remove).try_for_each(|edit| self.push(edit, 0));

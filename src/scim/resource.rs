@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::schema::{self, Attribute, Mutability, ResourceType};
-use crate::{Error, ErrorKind, MemberChange, Object, members, path, value};
+use crate::{Error, ErrorKind, MemberChange, Object, members, path, posix, value};
 
 /// The attributes of a POST or PUT in canonical form, and the changes that give a group exactly its listed members.
 /// Unknown and read-only attributes are ignored.
@@ -25,6 +25,9 @@ pub fn parse(of: ResourceType, body: &[u8]) -> Result<(Object, Vec<MemberChange>
         return Err(ErrorKind::InvalidValue.because(format!("{} is required.", missing.name)));
     }
     tidy(of, &mut resource);
+    if of == ResourceType::User {
+        posix::insert(&mut resource, posix::of(&sent));
+    }
     let changes = match of {
         ResourceType::User => Vec::new(),
         ResourceType::Group => vec![MemberChange::Clear, MemberChange::Add(members)],

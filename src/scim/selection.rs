@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::Object;
 use crate::path::{self, Path};
+use crate::posix;
 use crate::schema::{self, Attribute, Mutability, ResourceType};
 
 /// The parameters `attributes` and `excludedAttributes`, resolved for one type of resource.
@@ -52,6 +53,10 @@ impl Selection {
         if !extension.is_empty() {
             schemas.push(schema::ENTERPRISE_USER);
             response.insert(schema::ENTERPRISE_USER.to_owned(), extension.into());
+        }
+        if let Some(attributes) = resource.remove(posix::URN).filter(|_| !self.is_explicit()) {
+            schemas.push(posix::URN);
+            response.insert(posix::URN.to_owned(), attributes);
         }
         response.insert("schemas".to_owned(), schemas.into());
         response.into()

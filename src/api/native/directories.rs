@@ -8,10 +8,10 @@ use super::memberships::Changed;
 use super::service_accounts::{self, KeyView, NewKey, NewKeyView};
 use super::{Api, Operation, find_user, location, route};
 use crate::app::App;
-use crate::app::directories::{DirectorySettings, provider_id, provider_uid};
+use crate::app::directories::{DirectorySettings, provider_id, provider_uid, with_posix};
 use crate::app::permit::ReadSettings;
 use crate::call::bad_id;
-use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryCommand, activity};
+use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryCommand, activity, posix};
 use crate::domain::{
     AccountId, Action, Label, Read, Rejection, Reply, Resource, ServiceId, UserName, service,
 };
@@ -80,6 +80,10 @@ struct DirectoryView {
     trusted_domains: Vec<String>,
     /// Whether the directory sets passwords. If not, those that it sends are ignored.
     passwords: bool,
+    /// Whether the directory writes the POSIX attributes and SSH keys of its users. Only shown if it does.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    posix_attributes: Option<bool>,
     /// The ID of the identity provider at which its users sign in, or `null`.
     provider: Option<String>,
     /// When it last sent a request (RFC 3339), to about a minute.
@@ -111,6 +115,7 @@ impl DirectoryView {
             url: app.directory_url(rows)?,
             trusted_domains: directory.trusted_domains.iter().map(ToString::to_string).collect(),
             passwords: directory.passwords,
+            posix_attributes: posix::is_allowed(rows, account, directory.id).then_some(true),
             provider: provider_id(rows, account, directory)?,
             last_request_at,
             last_error_at: last_error_at.map(Rfc3339::from),
@@ -142,6 +147,8 @@ pub(super) struct NewDirectory {
     trusted_domains: Vec<String>,
     /// Whether the directory sets passwords. By default, those that it sends are ignored.
     passwords: Option<bool>,
+    /// Whether the directory writes the POSIX attributes and SSH keys of its users. By default, those that it sends are ignored.
+    posix_attributes: Option<bool>,
     /// The ID of the identity provider at which its users sign in.
     provider: Option<String>,
 }
@@ -153,6 +160,7 @@ impl NewDirectory {
             provider: self.provider.as_deref().map(|id| provider_uid(rows, account, id)).transpose()?,
             trusted_domains: domains(&self.trusted_domains)?,
             passwords: self.passwords.unwrap_or_default(),
+            posix_attributes: self.posix_attributes.unwrap_or_default(),
         })
     }
 }
@@ -173,6 +181,10 @@ struct DirectoryPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     passwords: Patch<bool>,
+    /// Whether the directory writes the POSIX attributes and SSH keys of its users. Turning it off keeps the stored values.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    posix_attributes: Patch<bool>,
     /// The ID of the identity provider at which its users sign in.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
@@ -259,8 +271,10 @@ async fn change(
         trusted_domains: body.trusted_domains.or(Vec::new()).as_deref().map(domains).transpose()?,
         passwords: body.passwords.kept("passwords")?,
     };
+    let writes_posix = body.posix_attributes.kept("posix_attributes")?;
 
-    let action = Action::Directory(DirectoryCommand::Update { directory: id, changes });
+    let update = DirectoryCommand::Update { directory: id, changes };
+    let action = with_posix(update, (&rows, account), id, writes_posix);
     let done = by.execute_on(Resource::Directory(id), action).await?;
 
     let stored = directory::find(&done.view, account, id)?.ok_or_else(bad_id)?;

@@ -10,7 +10,7 @@ use super::users::MintedKey;
 use super::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::ApiKeyForm;
 use crate::auth::token;
-use crate::domain::directory::{Directory, DirectoryCommand, NewDirectory};
+use crate::domain::directory::{Directory, DirectoryCommand, NewDirectory, posix};
 use crate::domain::federation::{ProviderId, provider};
 use crate::domain::leader_work::{self, Work};
 use crate::domain::service::NewApiKey;
@@ -26,6 +26,33 @@ pub struct DirectorySettings {
     pub provider: Option<Uuid>,
     pub trusted_domains: Vec<Label>,
     pub passwords: bool,
+    pub posix_attributes: bool,
+}
+
+/// Adds the command that sets `posix_attributes`, if `wanted` differs from what is stored. So other changes need not wait for an
+/// upgrade.
+pub fn with_posix(
+    command: DirectoryCommand,
+    (rows, account): (&dyn Read, AccountId),
+    directory: ServiceId,
+    wanted: Option<bool>,
+) -> Action {
+    let action = Action::Directory(command);
+    match posix_change(rows, account, directory, wanted) {
+        Some(change) => Action::Transaction(vec![action, change]),
+        None => action,
+    }
+}
+
+/// Only that command.
+pub fn posix_change(
+    rows: &dyn Read,
+    account: AccountId,
+    directory: ServiceId,
+    wanted: Option<bool>,
+) -> Option<Action> {
+    let is_allowed = wanted.filter(|wanted| *wanted != posix::is_allowed(rows, account, directory))?;
+    Some(Action::Directory(DirectoryCommand::AllowPosix { directory, is_allowed }))
 }
 
 /// The pause while there is no work. Nobody waits for it: all reads ignore these rows.
@@ -43,9 +70,17 @@ impl App {
         let id = ServiceId::new(mint.uuid()?);
         let minted = MintedKey { id: ApiKeyId::new(mint.uuid()?), key: mint.api_key(ApiKeyForm::Prefixed)? };
         let (key, shown) = self.new_directory_key(caller.account(), &minted, None, None);
-        let DirectorySettings { name, provider, trusted_domains, passwords } = settings;
+        let DirectorySettings { name, provider, trusted_domains, passwords, posix_attributes } = settings;
         let new = NewDirectory { id, name, provider, trusted_domains, passwords, key };
-        let command = caller.command(request, Vec::new(), Action::Directory(DirectoryCommand::Create(new)));
+
+        // Not by the stored rows: a repeated request must send the same command.
+        let mut action = Action::Directory(DirectoryCommand::Create(new));
+        if posix_attributes {
+            let allow = Action::Directory(DirectoryCommand::AllowPosix { directory: id, is_allowed: true });
+            action = Action::Transaction(vec![action, allow]);
+        }
+
+        let command = caller.command(request, Vec::new(), action);
         Ok((id, shown, self.execute(&command, request).await?))
     }
 

@@ -30,6 +30,9 @@ pub struct Directory {
     pub trusted_domains: Vec<String>,
     /// Whether the directory sets passwords.
     pub passwords: bool,
+    /// Whether the directory writes the POSIX attributes and SSH keys of its users.
+    #[serde(default)]
+    pub posix_attributes: bool,
     /// The ID of the identity provider at which its users sign in.
     pub provider: Option<String>,
     /// When it last sent a request, to about a minute.
@@ -73,6 +76,9 @@ pub struct DirectorySettings {
     /// Whether the directory sets passwords.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub passwords: Option<bool>,
+    /// Whether the directory writes the POSIX attributes and SSH keys of its users.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub posix_attributes: Option<bool>,
     /// The ID of the identity provider at which its users sign in. `Some(None)` removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider: Option<Option<String>>,

@@ -6,8 +6,8 @@ use serde::Deserialize;
 use super::{existing, keys, listed_domains, page_of};
 use crate::api::Answer;
 use crate::app::Failure;
-use crate::app::directories::{DirectorySettings, provider_id, provider_uid};
-use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryCommand};
+use crate::app::directories::{DirectorySettings, provider_id, provider_uid, with_posix};
+use crate::domain::directory::{self, Directory, DirectoryChanges, DirectoryCommand, posix};
 use crate::domain::federation::provider;
 use crate::domain::{Action, Read, Rejection, Resource, ServiceId, Stored, UserName};
 use crate::forms::{Errors, ask_first, by_api};
@@ -40,6 +40,7 @@ struct DirectoryInput {
     trusted_domains: String,
     /// Not `passwords`: a step-up would ask for that field again.
     syncs: Option<String>,
+    posix_attributes: Option<String>,
     provider: String,
     /// The revision of the changed directory.
     revision: u64,
@@ -55,6 +56,7 @@ impl DirectoryInput {
             name: directory.name.to_string(),
             trusted_domains: listed_domains(directory),
             syncs: directory.passwords.then(|| "true".to_owned()),
+            posix_attributes: posix::is_allowed(rows, page.account, directory.id).then(|| "true".to_owned()),
             provider: provider_id(rows, page.account, directory)?.unwrap_or_default(),
             revision: stored.revision,
         })
@@ -96,6 +98,7 @@ impl DirectoryForm {
             provider: provider?,
             trusted_domains: domains?,
             passwords: input.syncs.is_some(),
+            posix_attributes: input.posix_attributes.is_some(),
         })
     }
 
@@ -146,7 +149,8 @@ pub(super) async fn update(page: &Page<'_>) -> Answer {
         trusted_domains: Some(settings.trusted_domains),
         passwords: Some(settings.passwords),
     };
-    let action = Action::Directory(DirectoryCommand::Update { directory: id, changes });
+    let update = DirectoryCommand::Update { directory: id, changes };
+    let action = with_posix(update, (page.view, page.account), id, Some(settings.posix_attributes));
     match page.save(Resource::Directory(id), form.input.revision, action).await? {
         Saved::Done(_) => page.done(&page_of(page, id), "The SCIM client was saved.", None),
         Saved::Conflict(rows) => {

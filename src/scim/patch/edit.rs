@@ -10,7 +10,7 @@ use crate::{Error, ErrorKind, Filter, Object, resource, value};
 const MAX_LIST_BYTES: usize = 8 * 1024;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Op {
+pub(crate) enum Op {
     Add,
     Replace,
     Remove,

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::{ScimClient, ScimFailure, groups, user_state};
+use super::{ScimClient, ScimFailure, groups};
 use crate::app::read_budget::count_as_rows;
 use crate::app::{App, Request};
 use crate::clock::rfc3339;
@@ -116,7 +116,7 @@ impl Reader {
         let (mut resource, revision, created, updated) = match of {
             ResourceType::User => {
                 let view = self.client.user(UserId::new(id))?;
-                (user_state::resource_of(&view), view.revision, view.user.created_at, view.user.updated_at)
+                (self.client.user_resource(&view), view.revision, view.user.created_at, view.user.updated_at)
             }
             ResourceType::Group => {
                 let view = self.client.group(GroupId::new(id))?;

@@ -4,7 +4,7 @@
 //! changed attributes are written: a request that only disables an unmanaged user must not count as an edit, which would take
 //! the user over.
 
-use conclave_scim::{ErrorKind, Object, resource};
+use conclave_scim::{ErrorKind, Object, posix, resource};
 use serde_json::{Value, json};
 
 use super::{ScimFailure, invalid, text};
@@ -122,9 +122,34 @@ fn attributes(
     if new == old {
         return Ok(before.map(|view| view.attributes.clone()).unwrap_or_default());
     }
+    encode(new)
+}
+
+/// Adds the POSIX extension to the resource, for a client that may write it.
+pub(super) fn show_posix(resource: &mut Object, view: &UserView) {
+    posix::insert(resource, posix::read(&stored(view)));
+}
+
+/// Gives the state the POSIX attributes of `wanted`, for a client that may write them.
+pub(super) fn write_posix(state: &mut UserState, wanted: &Object) -> Result<(), ScimFailure> {
+    let mut attributes: Object = serde_json::from_str(state.attributes.as_str()).unwrap_or_default();
+    let before = posix::read(&attributes);
+    let after = posix::of(wanted);
+    if before == after {
+        return Ok(());
+    }
+
+    for name in posix::NAMES.into_iter().filter(|name| before.get(*name) != after.get(*name)) {
+        set(&mut attributes, name, after.get(name).cloned());
+    }
+    state.attributes = encode(attributes)?;
+    Ok(())
+}
+
+fn encode(attributes: Object) -> Result<Attributes, ScimFailure> {
     let too_long =
         |_| ErrorKind::InvalidValue.because("The attributes of a user can have at most 8 KiB.").into();
-    Attributes::new(Value::Object(new).to_string()).map_err(too_long)
+    Attributes::new(Value::Object(attributes).to_string()).map_err(too_long)
 }
 
 fn stored_form(resource: &Object, name: &str) -> Option<Value> {

@@ -3,13 +3,14 @@
 use conclave_scim::{Object, resource};
 use serde_json::Value;
 
-use super::user_state::{Active, disabled, resource_of, state_of};
+use super::user_state::{Active, disabled, resource_of, show_posix, state_of, write_posix};
 use super::writes::{Change, Update};
 use super::{ScimClient, ScimFailure, Target, text};
 use crate::app::passwords::password_policy;
 use crate::app::{App, Failure};
 use crate::auth::password::Password;
-use crate::domain::directory::{Provision, UserState};
+use crate::domain::directory::users::UserView;
+use crate::domain::directory::{Provision, UserState, posix};
 use crate::domain::policy::PasswordPolicy;
 use crate::domain::{Email, Label, PasswordHash, UserId};
 use crate::secret::Secret;
@@ -22,6 +23,9 @@ impl App {
         wanted: &Object,
     ) -> Result<Provision, ScimFailure> {
         let mut state = state_of(None, wanted, Active::Set(active(wanted).unwrap_or(true)))?;
+        if client.writes_posix() {
+            write_posix(&mut state, wanted)?;
+        }
         state.password = self.provisioned_password(client, wanted, &state).await?;
         Ok(Provision::CreateUser { user, state })
     }
@@ -45,7 +49,7 @@ impl App {
         let (wanted, status) = match change {
             Change::Replace(wanted, _) => (wanted.clone(), Active::Set(active(wanted).unwrap_or(true))),
             Change::Patch(patch) => {
-                let wanted = patch.apply(resource_of(&before))?;
+                let wanted = patch.apply(client.user_resource(&before))?;
                 let named = active(&wanted).map_or(Active::Removed, Active::Set);
                 (wanted, if patch.names("active") { named } else { Active::Kept })
             }
@@ -53,6 +57,9 @@ impl App {
             Change::Removal { .. } => return Ok(None),
         };
         let mut state = state_of(Some(&before), &wanted, status)?;
+        if client.writes_posix() {
+            write_posix(&mut state, &wanted)?;
+        }
         if password.is_none() {
             *password = self.provisioned_password(client, &wanted, &state).await?;
         }
@@ -85,6 +92,21 @@ impl App {
         let hash =
             self.judged(Some((&client.view, client.account)), &policy, &password, &about, None).await?;
         Ok(Some((hash, policy.remembered().saturating_sub(1))))
+    }
+}
+
+impl ScimClient {
+    /// The user in canonical form, as this client sees it.
+    pub(super) fn user_resource(&self, view: &UserView) -> Object {
+        let mut resource = resource_of(view);
+        if self.writes_posix() {
+            show_posix(&mut resource, view);
+        }
+        resource
+    }
+
+    fn writes_posix(&self) -> bool {
+        posix::is_allowed(&self.view, self.account, self.directory.id)
     }
 }
 

@@ -2,12 +2,12 @@
 
 use serde_json::json;
 
-use crate::app::directories::{DirectorySettings, provider_id};
+use crate::app::directories::{DirectorySettings, posix_change, provider_id};
 use crate::app::users::unused_api_key;
 use crate::auth::mint::Mint;
 use crate::domain::authority::permission;
 use crate::domain::configuration::Object;
-use crate::domain::directory::{self, DirectoryChanges, DirectoryCommand};
+use crate::domain::directory::{self, DirectoryChanges, DirectoryCommand, posix};
 use crate::domain::{Action, ServiceId};
 use crate::http::problem::Problem;
 use crate::native::config::change::{Change, Verb};
@@ -41,10 +41,16 @@ impl Kind for Directories {
     }
 
     fn read(&self, scope: Scope<'_>) -> Result<Vec<Entry>, Problem> {
-        let (mut entries, defaults) = (Vec::new(), json!({"trusted_domains": [], "passwords": false}));
+        let defaults = json!({"trusted_domains": [], "passwords": false, "posix_attributes": false});
+        let mut entries = Vec::new();
         for one in directory::list(scope.rows, scope.account)?.into_iter().map(|row| row.value) {
             let provider = provider_id(scope.rows, scope.account, &one)?;
-            let fields = json!({"trusted_domains": one.trusted_domains, "passwords": one.passwords, "provider": provider});
+            let fields = json!({
+                "trusted_domains": one.trusted_domains,
+                "passwords": one.passwords,
+                "posix_attributes": posix::is_allowed(scope.rows, scope.account, one.id),
+                "provider": provider,
+            });
             entries.push(Entry::new(one.name.as_str(), Some(Object::Directory(one.id)), fields, &defaults));
         }
         Ok(entries)
@@ -53,8 +59,10 @@ impl Kind for Directories {
     fn write(&self, scope: Scope<'_>, item: Item<'_>) -> Result<Steps, Problem> {
         let mut fields = item.fields.clone();
         fields.insert("name".to_owned(), item.name.into());
-        let DirectorySettings { name, provider, trusted_domains, passwords } =
+        let DirectorySettings { name, provider, trusted_domains, passwords, posix_attributes } =
             parse::<NewDirectory>(&fields)?.parse(scope.rows, scope.account)?;
+        let allow_posix = |id| posix_change(scope.rows, scope.account, id, Some(posix_attributes));
+
         if let Some(&Object::Directory(directory)) = item.object() {
             let changes = DirectoryChanges {
                 name: None,
@@ -62,12 +70,16 @@ impl Kind for Directories {
                 trusted_domains: Some(trusted_domains),
                 passwords: Some(passwords),
             };
-            return Ok(vec![Action::Directory(DirectoryCommand::Update { directory, changes })].into());
+            let mut actions = vec![Action::Directory(DirectoryCommand::Update { directory, changes })];
+            actions.extend(allow_posix(directory));
+            return Ok(actions.into());
         }
         let (id, key) = (ServiceId::new(new_id()?), unused_api_key(&mut Mint::random())?);
         let revocation = Action::RevokeApiKey { service: id, key: key.id };
         let new = directory::NewDirectory { id, name, provider, trusted_domains, passwords, key };
-        Ok(vec![Action::Directory(DirectoryCommand::Create(new)), revocation].into())
+        let mut actions = vec![Action::Directory(DirectoryCommand::Create(new)), revocation];
+        actions.extend(allow_posix(id));
+        Ok(actions.into())
     }
 
     fn effect(&self, _: Scope<'_>, _: &Object, change: &Change) -> Result<Option<String>, Problem> {
