@@ -2,10 +2,10 @@
 # Runs real LDAP clients against the LDAP server of a new three-node cluster, on loopback.
 #
 #   tests/run ldap -- quick     ldapsearch, ldapwhoami, ldapcompare and ldapmodify, also with TLS and while the leader is killed
-#   tests/run ldap              also slapd with the same entries as a reference, Dovecot, and SSSD with NSS and PAM
-#   tests/run ldap -- PART ...  of: tools reference dovecot sssd failover
+#   tests/run ldap              also slapd with the same entries as a reference, Dovecot, SSSD with NSS, PAM and sshd, and FreeRADIUS
+#   tests/run ldap -- PART ...  of: tools reference dovecot sssd ssh radius failover
 #
-# Dovecot and SSSD need root; SSSD runs in a mount namespace of its own.
+# Dovecot, SSSD and FreeRADIUS need root; the last two run in mount namespaces of their own.
 # PORT [18380] is the first port. The ports 1000 and 2000 above must be free too.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
@@ -13,7 +13,7 @@ use_binary
 
 case ${1:-all} in
   quick) parts=(tools failover) ;;
-  all) parts=(tools reference dovecot sssd failover) ;;
+  all) parts=(tools reference dovecot sssd ssh radius failover) ;;
   *) parts=("$@") ;;
 esac
 password='seven kettles on a shelf'
@@ -103,6 +103,8 @@ part_failover() {
 source "$here/tests/suites/ldap/reference.sh"
 source "$here/tests/suites/ldap/dovecot.sh"
 source "$here/tests/suites/ldap/sssd.sh"
+source "$here/tests/suites/ldap/ssh.sh"
+source "$here/tests/suites/ldap/radius.sh"
 
 start_cluster
 for part in "${parts[@]}"; do "part_$part"; done
