@@ -20,6 +20,7 @@ use crate::app::federation::saml::ServiceProviderUrls;
 use crate::app::federation::saml::find_subject_warning;
 use crate::app::permit::ReadSettings;
 use crate::call::bad_id;
+use crate::domain::directory::ldap::options as ldap_options;
 use crate::domain::federation::{
     FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, enforcement, failure, options,
     provider, routing,
@@ -129,6 +130,30 @@ pub struct ProviderView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     sync_minutes: Option<u32>,
+    /// For LDAP: the seconds between polls for changed users, or 0 for none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    poll_seconds: Option<u32>,
+    /// For LDAP: the age of the last complete sync from which its users cannot refresh tokens, or 0 for no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    max_sync_age_minutes: Option<u32>,
+    /// For LDAP: the LDAP attribute for each key in the user's attributes, with `[]` after it for a list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    user_attributes: Option<BTreeMap<String, String>>,
+    /// For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    follow_all_nesting: Option<bool>,
+    /// For LDAP: whether users can change an expired or first password on the sign-in page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    change_passwords: Option<bool>,
+    /// For LDAP: the URL at which users reset or change their password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    password_url: Option<String>,
     /// For LDAP: whether a correct password becomes the user's own.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -286,7 +311,9 @@ impl ProviderView {
     ) -> Result<Self, Problem> {
         let options = options::of(rows, account, provider.uid)?;
         let of_protocol = match &provider.protocol {
-            Protocol::Ldap(settings) => ldap::describe(settings),
+            Protocol::Ldap(settings) => {
+                ldap::describe(settings, &ldap_options::of(rows, account, provider.uid)?)
+            }
             Protocol::OAuth(settings) => oauth::describe(settings),
             Protocol::Saml(settings) => saml::describe(settings, options.sso_binding)?,
         };

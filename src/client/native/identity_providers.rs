@@ -54,6 +54,19 @@ pub struct IdentityProvider {
     pub attributes: BTreeMap<String, String>,
     /// For LDAP: the minutes between scheduled syncs, or 0 for none.
     pub sync_minutes: Option<u32>,
+    /// For LDAP: the seconds between polls for changed users, or 0 for none.
+    pub poll_seconds: Option<u32>,
+    /// For LDAP: the age of the last complete sync from which its users cannot refresh tokens, or 0 for no limit.
+    pub max_sync_age_minutes: Option<u32>,
+    /// For LDAP: the LDAP attribute for each key in the user's attributes, with `[]` after it for a list.
+    #[serde(default)]
+    pub user_attributes: BTreeMap<String, String>,
+    /// For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count.
+    pub follow_all_nesting: Option<bool>,
+    /// For LDAP: whether users can change an expired or first password on the sign-in page.
+    pub change_passwords: Option<bool>,
+    /// For LDAP: the URL at which users reset or change their password.
+    pub password_url: Option<String>,
     /// For LDAP: whether a correct password becomes the user's own.
     pub migrate_passwords: Option<bool>,
     /// With OAuth: its issuer URL.
@@ -175,6 +188,24 @@ pub struct ProviderSettings {
     /// Default: 15.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sync_minutes: Option<u32>,
+    /// 0 for no polls. Default: 30.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub poll_seconds: Option<u32>,
+    /// At least twice `sync_minutes`, or 0 for no limit. Default: 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_sync_age_minutes: Option<u32>,
+    /// The complete map.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user_attributes: Option<BTreeMap<String, String>>,
+    /// Default: `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub follow_all_nesting: Option<bool>,
+    /// Only for Active Directory. Default: `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub change_passwords: Option<bool>,
+    /// Empty for none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub password_url: Option<String>,
     /// Default: `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub migrate_passwords: Option<bool>,

@@ -32,6 +32,11 @@ pub(super) async fn manage(account: &Account) {
 
     let new = ProviderSettings::ldap("ldap", "Corp", &receiver().replace("https", "ldaps"), "dc=corp");
     assert_eq!(providers.create(&new).await.unwrap().sync_minutes, Some(15));
+    let mut changes = ProviderSettings::default();
+    changes.poll_seconds = Some(0);
+    changes.user_attributes = Some([("team".to_owned(), "ou[]".to_owned())].into());
+    let changed = providers.update("ldap", &changes).await.unwrap();
+    assert_eq!((changed.poll_seconds, changed.user_attributes["team"].as_str()), (Some(0), "ou[]"));
     let mut options = LdapSyncOptions::default();
     options.dry_run = true;
     assert_eq!(providers.start_sync("ldap", options).await.unwrap().state, "running");

@@ -9,7 +9,10 @@ use serde::Deserialize;
 use super::ProviderView;
 use super::request::ProviderRequest;
 use crate::app::ldap_source::{parse_certificates, to_pem};
-use crate::domain::directory::ldap::{Attribute, Ldap, LdapChanges, LdapUrl, Preset};
+use crate::domain::directory::ldap::{
+    Attribute, Ldap, LdapChanges, LdapOptions, LdapUrl, MappedAttribute, Preset,
+};
+use crate::domain::federation::ProviderUrl;
 use crate::domain::{Rejection, Sealed};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -23,13 +26,27 @@ pub(super) enum PemTexts {
     One(String),
 }
 
+/// The changes of the [`LdapOptions`]. `None` keeps a value.
+pub(super) struct LdapOptionChanges {
+    poll_seconds: Option<u32>,
+    max_sync_age_minutes: Option<u32>,
+    user_attributes: Option<BTreeMap<String, MappedAttribute>>,
+    follows_all_nesting: Option<bool>,
+    changes_passwords: Option<bool>,
+    password_url: Patch<ProviderUrl>,
+}
+
 const MAX_PASSWORD_BYTES: usize = 1_024;
+/// The key in a user's attributes that is always a list.
+const SSH_KEYS: &str = "sshPublicKey";
 
 /// A view with only these fields.
-pub(super) fn describe(ldap: &Ldap) -> ProviderView {
+pub(super) fn describe(ldap: &Ldap, options: &LdapOptions) -> ProviderView {
     let filled = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
     let attributes =
         ldap.attributes.iter().map(|(attribute, name)| (attribute.name().to_owned(), name.clone()));
+    let mapped = options.user_attributes.iter().map(|(key, mapped)| (key.clone(), mapped.to_string()));
+
     ProviderView {
         preset: Some(ldap.preset.name()),
         urls: Some(ldap.urls.iter().map(ToString::to_string).collect()),
@@ -41,6 +58,12 @@ pub(super) fn describe(ldap: &Ldap) -> ProviderView {
         groups_filter: filled(&ldap.groups_filter),
         attributes: Some(attributes.collect()),
         sync_minutes: Some(ldap.sync_minutes),
+        poll_seconds: Some(options.poll_seconds),
+        max_sync_age_minutes: Some(options.max_sync_age_minutes),
+        user_attributes: Some(mapped.collect()),
+        follow_all_nesting: Some(options.follows_all_nesting),
+        change_passwords: Some(options.changes_passwords),
+        password_url: options.password_url.as_ref().map(|url| url.as_str().to_owned()),
         migrate_passwords: Some(ldap.migrates_passwords),
         ..ProviderView::default()
     }
@@ -79,6 +102,41 @@ pub(super) fn changes(
         sync_minutes: take(&mut request.sync_minutes).or(Ldap::DEFAULT_SYNC_MINUTES),
         migrates_passwords: request.migrate_passwords,
     })
+}
+
+impl LdapOptionChanges {
+    pub(super) fn take_from(request: &mut ProviderRequest) -> Result<Self, Rejection> {
+        let password_url = match trimmed(take(&mut request.password_url)).as_deref() {
+            None => Patch::Keep,
+            Some("") => Patch::Remove,
+            Some(text) => Patch::Set(ProviderUrl::parse_with_query("password_url", text)?),
+        };
+        Ok(Self {
+            poll_seconds: request.poll_seconds.or(LdapOptions::DEFAULT_POLL_SECONDS),
+            max_sync_age_minutes: request.max_sync_age_minutes.or(0),
+            user_attributes: take(&mut request.user_attributes).or(BTreeMap::new()).map(user_attributes),
+            follows_all_nesting: request.follow_all_nesting.or(false),
+            changes_passwords: request.change_passwords.or(false),
+            password_url,
+        })
+    }
+
+    /// `None` if nothing changes, so that the request also works during an upgrade.
+    pub(super) fn apply_to(&self, before: &LdapOptions) -> Option<LdapOptions> {
+        let after = LdapOptions {
+            poll_seconds: self.poll_seconds.unwrap_or(before.poll_seconds),
+            max_sync_age_minutes: self.max_sync_age_minutes.unwrap_or(before.max_sync_age_minutes),
+            user_attributes: self.user_attributes.as_ref().unwrap_or(&before.user_attributes).clone(),
+            follows_all_nesting: self.follows_all_nesting.unwrap_or(before.follows_all_nesting),
+            changes_passwords: self.changes_passwords.unwrap_or(before.changes_passwords),
+            password_url: match &self.password_url {
+                Patch::Keep => before.password_url.clone(),
+                Patch::Remove => None,
+                Patch::Set(url) => Some(url.clone()),
+            },
+        };
+        (after != *before).then_some(after)
+    }
 }
 
 impl PemTexts {
@@ -126,4 +184,13 @@ fn attributes(names: BTreeMap<String, String>) -> Result<BTreeMap<Attribute, Str
     let rule = "the keys are `id`, `login`, `email`, `given_name`, `family_name` and `group_name`";
     let known = names.into_iter().map(|(key, name)| Some((Attribute::named(&key)?, name.trim().to_owned())));
     known.collect::<Option<_>>().ok_or_else(|| Rejection::invalid("attributes", rule))
+}
+
+fn user_attributes(names: BTreeMap<String, String>) -> BTreeMap<String, MappedAttribute> {
+    let parse = |(key, name): (String, String)| {
+        let mut mapped = MappedAttribute::parse(&name);
+        mapped.is_list |= key == SSH_KEYS;
+        (key, mapped)
+    };
+    names.into_iter().map(parse).collect()
 }

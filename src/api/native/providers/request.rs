@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
-use super::ldap::{self, PemTexts};
+use super::ldap::{self, LdapOptionChanges, PemTexts};
 use super::{oauth, saml};
 use crate::app::App;
+use crate::domain::directory::ldap::{LdapOptions, options as ldap_options};
 use crate::domain::federation::{
     Enforcement, FederationCommand, GroupMapping, LinkPolicy, NewProvider, ProtocolChanges, Provider,
     ProviderChanges, ProviderFlag, ProviderId, ProviderKind, ProviderOptions, ProviderRef, enforcement,
@@ -71,6 +72,33 @@ pub struct ProviderRequest {
     #[serde(default)]
     #[schema(value_type = Option<u32>)]
     pub(super) sync_minutes: Patch<u32>,
+    /// For LDAP: the seconds between polls for changed users: at most 3600, or 0 for none. Polls require scheduled syncs, and begin
+    /// after the first sync. Default: 30.
+    #[serde(default)]
+    #[schema(value_type = Option<u32>)]
+    pub(super) poll_seconds: Patch<u32>,
+    /// For LDAP: while the last complete sync is older, its users cannot refresh tokens, and SSO requires a new sign-in with the
+    /// directory's password. At least twice `sync_minutes`, or 0 for no limit. Default: 0.
+    #[serde(default)]
+    #[schema(value_type = Option<u32>)]
+    pub(super) max_sync_age_minutes: Patch<u32>,
+    /// For LDAP: the LDAP attribute for each key in the user's attributes, such as `{"department": "department"}`. At most 50.
+    /// `[]` after the name gives a list of all values. The key `sshPublicKey` is always a list.
+    #[serde(default)]
+    #[schema(value_type = Option<BTreeMap<String, String>>)]
+    pub(super) user_attributes: Patch<BTreeMap<String, String>>,
+    /// For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count. Default: `false`.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    pub(super) follow_all_nesting: Patch<bool>,
+    /// For Active Directory: whether users can change an expired or first password on the sign-in page. Default: `false`.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    pub(super) change_passwords: Patch<bool>,
+    /// For LDAP: the URL at which users reset or change their password.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    pub(super) password_url: Patch<String>,
     /// For LDAP: whether a correct password becomes the user's own. Default: `false`.
     pub(super) migrate_passwords: Option<bool>,
     /// The issuer URL. Required for `oidc`; the other kinds have a default. It cannot change.
@@ -194,6 +222,7 @@ pub struct Parsed {
     is_routed: Option<bool>,
     covers_domains: Option<bool>,
     exempt: Option<Vec<Email>>,
+    ldap: LdapOptionChanges,
 }
 
 /// Changes of the settings that require a newer command. Without any, a request also works during an upgrade.
@@ -202,6 +231,7 @@ pub struct OptionChanges {
     is_hidden: Option<bool>,
     is_routed: Option<bool>,
     enforcement: Vec<ProviderFlag>,
+    ldap: Option<LdapOptions>,
 }
 
 pub const DEFAULT_CLAIM: &str = "groups";
@@ -256,6 +286,7 @@ impl ProviderRequest {
             ProviderKind::OAuth(kind) => ProtocolChanges::OAuth(oauth::changes(&mut self, kind, seal)?),
             ProviderKind::Saml => ProtocolChanges::Saml(saml::changes(&mut self, &mut sso_binding)?),
         };
+        let ldap = LdapOptionChanges::take_from(&mut self)?;
         let groups = self.groups.or(GroupClaim { claim: None, map: BTreeMap::new(), structured: None });
         let has_structured_groups =
             groups.as_ref().map(|groups| groups.structured == Some(true) && !groups.map.is_empty());
@@ -283,6 +314,7 @@ impl ProviderRequest {
             is_routed: self.route_by_domain,
             covers_domains: self.enforce_for_domains,
             exempt: self.exempt_emails.or(Vec::new()).as_deref().map(parse_exempt).transpose()?,
+            ldap,
         })
     }
 
@@ -304,6 +336,12 @@ impl ProviderRequest {
             ("groups_filter", matches!(self.groups_filter, Patch::Set(_)), is_ldap),
             ("attributes", matches!(self.attributes, Patch::Set(_)), !is_oauth),
             ("sync_minutes", matches!(self.sync_minutes, Patch::Set(_)), is_ldap),
+            ("poll_seconds", matches!(self.poll_seconds, Patch::Set(_)), is_ldap),
+            ("max_sync_age_minutes", matches!(self.max_sync_age_minutes, Patch::Set(_)), is_ldap),
+            ("user_attributes", matches!(self.user_attributes, Patch::Set(_)), is_ldap),
+            ("follow_all_nesting", matches!(self.follow_all_nesting, Patch::Set(_)), is_ldap),
+            ("change_passwords", matches!(self.change_passwords, Patch::Set(_)), is_ldap),
+            ("password_url", matches!(self.password_url, Patch::Set(_)), is_ldap),
             ("issuer", self.issuer.is_some(), is_oauth),
             ("api_url", self.api_url.is_some(), is_oauth),
             ("client_id", self.client_id.is_some(), is_oauth),
@@ -387,6 +425,7 @@ impl OptionChanges {
     fn list_flags(&self) -> Option<Vec<ProviderFlag>> {
         let mut newer = Vec::from_iter(self.is_routed.map(ProviderFlag::Routed));
         newer.extend_from_slice(&self.enforcement);
+        newer.extend(self.ldap.clone().map(Box::new).map(ProviderFlag::Ldap));
         (!newer.is_empty())
             .then(|| self.is_hidden.map(ProviderFlag::Hidden).into_iter().chain(newer).collect())
     }
@@ -404,6 +443,7 @@ impl Parsed {
             is_hidden: self.is_hidden.filter(|is_hidden| *is_hidden != was_hidden),
             is_routed: self.is_routed.filter(|is_routed| Some(*is_routed) != was_routed),
             enforcement: self.enforcement_after(&enforcement::of(rows, account, self.uid)?),
+            ldap: self.ldap.apply_to(&ldap_options::of(rows, account, self.uid)?),
         })
     }
 
@@ -414,6 +454,7 @@ impl Parsed {
             is_hidden: self.is_hidden,
             is_routed: self.is_routed,
             enforcement: self.enforcement_after(&Enforcement::default()),
+            ldap: self.ldap.apply_to(&LdapOptions::default()),
         }
     }
 

@@ -201,7 +201,10 @@ fn read_provider(
         .with_flag("route_by_domain", federation::routing::is_routed(rows, account, &row.value)?)
         .with_flag("enforce_for_domains", enforcement.covers_domains)
         .with_list("exempt_emails", &enforcement.exempt);
-    Ok(Some(facts))
+    if row.value.ldap().is_none() {
+        return Ok(Some(facts));
+    }
+    Ok(Some(facts.with_ldap_options(&directory::ldap::options::of(rows, account, uid)?)))
 }
 
 fn read_directory(rows: &dyn Read, account: AccountId, id: ServiceId) -> Result<Option<Facts>, Rejection> {

@@ -131,8 +131,9 @@ pub(super) fn copy_provider(
         tables::PROVIDER_OPTIONS.key(account, uid),
         tables::HIDDEN_PROVIDER.key(account, uid),
         tables::UNROUTED_PROVIDER.key(account, uid),
-        // Only an LDAP provider has one.
+        // Only an LDAP provider has these.
         tables::DIRECTORY.key(account, uid),
+        tables::LDAP_OPTIONS.key(account, uid),
     ];
     keys.extend(crate::federation::enforcement::list_keys(account, provider));
 

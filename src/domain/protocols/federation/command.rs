@@ -10,6 +10,7 @@ use super::provider::{self, ProviderId, ProviderRef};
 use super::routing::ProviderFlag;
 use super::{connect, exclusive, failure, former_owner, identity, routing, saml, sessions};
 use crate::authority::{Me, permission, system_only};
+use crate::directory::ldap;
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, SESSION, Spec, UNAUDITED};
 use crate::saml::Certificate;
 use crate::{Context, IdentityId, Rejection, Reply, Resource, SessionId, UserId, level};
@@ -290,7 +291,13 @@ impl Rule for FederationCommand {
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
-        exclusive::keep_caller(context, |context| self.run(context))
+        let reply = exclusive::keep_caller(context, |context| self.run(context))?;
+        for effect in self.effects() {
+            if let Effect::Changes(Audited::Provider(id)) = effect {
+                ldap::options::check_stored(context, id)?;
+            }
+        }
+        Ok(reply)
     }
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {

@@ -7,7 +7,7 @@ use crate::auth::token;
 use crate::domain::authority::permission;
 use crate::domain::compatibility::must_export_switch;
 use crate::domain::configuration::Object;
-use crate::domain::directory::ldap::{Ldap, Preset};
+use crate::domain::directory::ldap::{Ldap, LdapOptions, Preset};
 use crate::domain::federation::{
     GITHUB_API, OAuthKind, ProtocolChanges, ProviderChanges, ProviderId, ProviderKind, enforcement, provider,
     routing,
@@ -201,6 +201,12 @@ fn defaults(kind: ProviderKind) -> Value {
             "groups_filter": null,
             "attributes": {},
             "sync_minutes": Ldap::DEFAULT_SYNC_MINUTES,
+            "poll_seconds": LdapOptions::DEFAULT_POLL_SECONDS,
+            "max_sync_age_minutes": 0,
+            "user_attributes": {},
+            "follow_all_nesting": false,
+            "change_passwords": false,
+            "password_url": null,
             "migrate_passwords": false,
         }),
         ProviderKind::OAuth(kind) => json!({

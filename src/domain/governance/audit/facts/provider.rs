@@ -2,7 +2,7 @@
 
 use super::client::{name_binding, name_group};
 use super::{Facts, Value};
-use crate::directory::ldap::Ldap;
+use crate::directory::ldap::{Ldap, LdapOptions};
 use crate::federation::{AttributeNames, GroupMapping, OAuth, Protocol, Provider, ProviderOptions, Saml};
 
 impl Facts {
@@ -42,6 +42,26 @@ impl Facts {
             .with_flag("trust_mfa", *trusts_mfa)
             .with_flag("exclusive", *is_exclusive)
             .with("sso_binding", name_binding(sso_binding))
+    }
+
+    pub(in crate::governance::audit) fn with_ldap_options(mut self, options: &LdapOptions) -> Self {
+        let LdapOptions {
+            poll_seconds,
+            max_sync_age_minutes,
+            user_attributes,
+            follows_all_nesting,
+            changes_passwords,
+            password_url,
+        } = options;
+
+        for (key, mapped) in user_attributes {
+            self = self.with(&format!("user_attributes.{}", Value::key(key)), mapped);
+        }
+        self.with("poll_seconds", poll_seconds)
+            .with("max_sync_age_minutes", max_sync_age_minutes)
+            .with_flag("follow_all_nesting", *follows_all_nesting)
+            .with_flag("change_passwords", *changes_passwords)
+            .with_value("password_url", password_url.as_ref().map(|url| Value::public_url(url.as_str())))
     }
 }
 

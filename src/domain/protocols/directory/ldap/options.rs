@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::settings::is_attribute_name;
 use super::{Ldap, Preset};
-use crate::federation::{Provider, ProviderUrl};
+use crate::federation::{Provider, ProviderId, ProviderUrl, provider};
 use crate::rows::tables;
 use crate::{AccountId, Context, ProviderUid, Read, Rejection};
 
@@ -141,6 +141,13 @@ pub(crate) fn set(
     let row = Some(options).filter(|options| **options != LdapOptions::default());
     tables::LDAP_OPTIONS.set(context.rows, context.account, provider.uid.uuid().as_bytes(), row)?;
     Ok(true)
+}
+
+/// Call this after all changes of a command, which may set `sync_minutes` and the options together.
+pub(crate) fn check_stored(context: &Context<'_>, id: &ProviderId) -> Result<(), Rejection> {
+    let Some(row) = provider::find(context.rows, context.account, id)? else { return Ok(()) };
+    let Some(ldap) = row.value.ldap() else { return Ok(()) };
+    of(context.rows, context.account, row.value.uid)?.check_with(ldap)
 }
 
 /// JSON escapes none of these, so a key can be compared as it is stored.
