@@ -67,7 +67,10 @@ impl Machine for Rules {
     }
 
     fn is_transient(&self, reply: &[u8]) -> bool {
-        matches!(decode_reply(reply), Err(Rejection::Restoring | Rejection::ExpiryPending))
+        matches!(
+            decode_reply(reply),
+            Err(Rejection::Restoring | Rejection::ExpiryPending | Rejection::DirectoryStale)
+        )
     }
 
     fn frees_space(&self, command: &[u8]) -> bool {

@@ -403,6 +403,7 @@ impl From<Rejection> for Problem {
             }
             Rejection::Restoring => Self::unavailable(code, "An account is being restored from a backup. Try again later.", 10),
             Rejection::ExpiryPending => Self::unavailable(code, "An end date or a revocation is being applied. Try again in a few seconds.", 1),
+            Rejection::DirectoryStale => Self::unavailable(code, "The user's directory has not been synced for too long. Try again later, or sign in again.", 60),
             Rejection::UnknownCommand => {
                 Self::new(StatusCode::NOT_IMPLEMENTED, code, "Not every node of the cluster supports this yet.")
             }

@@ -86,6 +86,7 @@ impl Collector for Figures {
         page.mails(&sources.app)?;
         page.webhooks(&sources.app)?;
         page.provisioning(&sources.app)?;
+        page.ldap_syncs(&sources.app)?;
         page.gauge(
             "conclave_purges_pending",
             "Accounts with obsolete rows that the leader still has to delete",
@@ -500,6 +501,20 @@ impl Page<'_> {
             ConstCounter::new(number).encode(family.encode_family(&labels)?)?;
         }
         Ok(())
+    }
+
+    fn ldap_syncs(&mut self, app: &App) -> fmt::Result {
+        let ages = app.measure_ldap_syncs();
+        self.gauge(
+            "conclave_ldap_sync_age_seconds",
+            "Greatest age in seconds of the last complete sync among LDAP providers with scheduled syncs, 0 without any",
+            ages.oldest_seconds,
+        )?;
+        self.gauge(
+            "conclave_ldap_stale_providers",
+            "LDAP providers without a complete sync for three intervals, or for their maximum sync age",
+            ages.stale,
+        )
     }
 
     fn gauge(&mut self, name: &str, help: &str, value: u64) -> fmt::Result {

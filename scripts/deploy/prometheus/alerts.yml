@@ -331,3 +331,13 @@ groups:
         annotations:
           summary: A user who lost access {{ $value | humanizeDuration }} ago is still active in an application
           runbook: docs/operate/monitoring.md#deactivations-are-delayed
+
+      - alert: ConclaveLdapSyncStale
+        # Each provider has its own interval, so the nodes decide what is stale. The delay lets a sync catch up after an outage.
+        expr: min by (job) (conclave_ldap_stale_providers{job="conclave"}) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} LDAP providers have no recent complete sync"
+          description: Users who were disabled or deleted in the directory may keep their access.
+          runbook: docs/operate/monitoring.md#ldap-sync-is-stale

@@ -39,6 +39,9 @@ const EVENTS: &[Event] = &[
     Event::new("identity-provider.reseal", "Identity provider secret re-encrypted", "link")
         .target("identity-provider/ID")
         .done("{actor} re-encrypted the secret of {the provider}"),
+    Event::new("identity-provider.stale", "LDAP sync overdue", "link")
+        .target("identity-provider/ID")
+        .done("No sync of {the provider} has completed in time"),
     Event::new("identity-provider.sync", "LDAP sync finished", "link")
         .target("identity-provider/ID")
         .done("{actor} synced {the provider}"),

@@ -5,12 +5,13 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::providers::existing;
-use super::{Operation, route};
+use super::{Api, Operation, route};
 use crate::app::permit::ReadSettings;
-use crate::domain::directory::ldap::LdapSourceCommand;
+use crate::domain::authority::permission;
 use crate::domain::directory::ldap::sync::{self, Report};
+use crate::domain::directory::ldap::{LdapSourceCommand, freshness, losses};
 use crate::domain::federation::Provider;
-use crate::domain::{AccountId, Action, Read};
+use crate::domain::{AccountId, Action, Read, Timestamp, UserId};
 use crate::fields::Rfc3339;
 use crate::handler::{Accepted, OptionalJson, Shown};
 use crate::http::problem::Problem;
@@ -37,7 +38,8 @@ struct SyncRequest {
     /// Only reports what would change. This also works while the provider is disabled. Default: `false`.
     dry_run: Option<bool>,
     /// Disables missing users and empties missing groups, however many they are, after a sync was `held`. Members, email
-    /// addresses and names that cannot be read count as deleted. Default: `false`.
+    /// addresses and names that cannot be read count as deleted. It never enables a user from a server that may lag behind.
+    /// Default: `false`.
     confirm: Option<bool>,
 }
 
@@ -45,8 +47,9 @@ struct SyncRequest {
 #[derive(Serialize, ToSchema)]
 #[schema(as = LdapSync)]
 struct SyncView {
-    /// `running`, `done`, `held` or `failed`. `held`: more than five and more than 10% of the users, or of the groups, are missing,
-    /// or values could not be read. They stay as they are until a sync with `confirm`. Everything else was done.
+    /// `running`, `done`, `held` or `failed`. `held`: more than five and more than 10% of the users, or of the groups, are missing;
+    /// more than five and more than 10% of all memberships would be removed; values could not be read; or the server may lag behind
+    /// the one that showed the stored state. What is affected stays as it is until a sync with `confirm`. Everything else was done.
     state: &'static str,
     /// Whether it changes nothing.
     dry_run: bool,
@@ -56,6 +59,24 @@ struct SyncView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     finished_at: Option<Rfc3339>,
+    /// When the last sync ended that was `done` and no dry run (RFC 3339). Missing if none is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    last_complete_at: Option<Rfc3339>,
+    /// Whether no sync has completed for three times `sync_minutes`, or for `max_sync_age_minutes`.
+    stale: bool,
+    /// The first 1,000 active users whom it disables, or would, because their entries are disabled. Requires `iam:users:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    disabled_users: Option<Vec<AffectedUserView>>,
+    /// The same for users whose entries were not found. If the sync is `held`, `confirm` disables them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    missing_users: Option<Vec<AffectedUserView>>,
+    /// The first 1,000 groups that lose members, or would, the greatest loss first. Requires `iam:groups:read`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    shrinking_groups: Option<Vec<ShrinkingGroupView>>,
     /// What it found and did.
     counts: CountsView,
     /// The first 100 of the entries that were skipped.
@@ -110,8 +131,45 @@ struct SkippedView {
     reason: String,
 }
 
+/// A user whom a sync disables.
+#[derive(Serialize, ToSchema)]
+#[schema(as = LdapSyncUser)]
+struct AffectedUserView {
+    /// The user's ID.
+    #[schema(format = Uuid)]
+    id: String,
+    /// The username, or else the email address.
+    login: String,
+}
+
+/// A group that loses members by a sync.
+#[derive(Serialize, ToSchema)]
+#[schema(as = LdapSyncGroup)]
+struct ShrinkingGroupView {
+    /// The group's ID.
+    #[schema(format = Uuid)]
+    id: String,
+    /// Its name.
+    name: String,
+    /// How many members it loses.
+    members_removed: u64,
+}
+
+impl AffectedUserView {
+    fn list(users: Vec<(UserId, String)>) -> Vec<Self> {
+        users.into_iter().map(|(id, login)| Self { id: id.to_string(), login }).collect()
+    }
+}
+
 impl SyncView {
-    fn new(rows: &dyn Read, account: AccountId, provider: &Provider) -> Result<Self, Problem> {
+    /// It names no users and groups.
+    fn new(
+        rows: &dyn Read,
+        account: AccountId,
+        provider: &Provider,
+        now: Timestamp,
+    ) -> Result<Self, Problem> {
+        let freshness = freshness::of(rows, account, provider)?;
         let run = sync::find(rows, account, provider.uid)?;
         let run = run.ok_or_else(|| Problem::not_found("This identity provider has not been synced."))?;
         let (finished_at, report) = run.result.unzip();
@@ -124,6 +182,11 @@ impl SyncView {
             dry_run: run.mode.is_dry_run(),
             started_at: Rfc3339::from(run.started_at),
             finished_at: finished_at.map(Rfc3339::from),
+            last_complete_at: freshness.last_complete_at.map(Rfc3339::from),
+            stale: freshness.is_stale(now),
+            disabled_users: None,
+            missing_users: None,
+            shrinking_groups: None,
             counts: CountsView {
                 users,
                 users_created: counts.users_created,
@@ -160,12 +223,28 @@ async fn start(
         is_confirmed: confirm.unwrap_or(false),
     });
     let done = by.execute(action).await?;
-    Ok(Accepted::new(done.revision, &SyncView::new(&done.view, account, &provider)?))
+    Ok(Accepted::new(done.revision, &SyncView::new(&done.view, account, &provider, done.at)?))
 }
 
-async fn show(by: Reader<ReadSettings>, id: &str) -> Result<Shown<SyncView>, Problem> {
+async fn show(by: Reader<ReadSettings>, api: &Api, id: &str) -> Result<Shown<SyncView>, Problem> {
     let rows = by.permit.rows();
     let account = by.permit.account();
-    let body = SyncView::new(rows, account, &existing(rows, account, id)?.value)?;
+    let provider = existing(rows, account, id)?.value;
+    let mut body = SyncView::new(rows, account, &provider, api.app.now(rows))?;
+
+    let named = losses::name(rows, account, provider.uid)?;
+    let holds = |wanted| by.signed.caller.holds(&by.signed.now, wanted);
+    if holds(permission::READ_USERS)? {
+        body.disabled_users = Some(AffectedUserView::list(named.disabled));
+        body.missing_users = Some(AffectedUserView::list(named.missing));
+    }
+    if holds(permission::READ_GROUPS)? {
+        let groups = named.groups.into_iter().map(|(id, name, members_removed)| ShrinkingGroupView {
+            id: id.to_string(),
+            name,
+            members_removed,
+        });
+        body.shrinking_groups = Some(groups.collect());
+    }
     Ok(Shown::new(by.signed.rows.revision(), &body))
 }

@@ -243,6 +243,10 @@ pub(super) fn continue_authorization(
             let how = "The user must sign in or give consent: repeat the request without `prompt=none`.";
             visit.tell_unasked(&authorization.to, OAuthError(error, how))
         }
+        (Next::DirectoryStale, _) => {
+            let how = "The user's directory has not been synced for too long. A sign-in with its password still works.";
+            visit.tell_unasked(&authorization.to, OAuthError("temporarily_unavailable", how))
+        }
         (Next::SignIn | Next::Answer | Next::Consent, _) => go_to_sign_in(visit, authorization, client),
     }
 }

@@ -35,6 +35,7 @@ fn special(record: &AuditRecord) -> Option<(&'static str, bool)> {
         "session.open" if parse_detail(&record.detail).is_some() => ("{user} signed in with {provider}", false),
         "identity-provider.sync" if record.detail.starts_with("held") => ("The sync of {the provider} was held", true),
         "identity-provider.sync" if !record.success => ("The sync of {the provider} failed", true),
+        "identity-provider.stale" => ("No sync of {the provider} has completed in time", true),
         "user.disable" if record.detail == EXPIRED => ("{user} was disabled at their end date", false),
         "session.end" if is_own_session(record) => ("{actor} signed out", false),
         "account.update" if target == "main account" => ("{actor} made this the main account", false),

@@ -145,6 +145,11 @@ fn outcome(failure: &Failure) -> &'static str {
     match failure {
         Failure::Rejected(Rejection::Damaged | Rejection::UnknownCommand) | Failure::Internal(_) => ERROR,
         Failure::FactorNeeded(_) => FACTOR_NEEDED,
+        // A stale directory must not look like password guessing.
+        Failure::Rejected(Rejection::DirectoryStale)
+        | Failure::Busy { .. }
+        | Failure::Limited(_)
+        | Failure::ExpiryPending => BUSY,
         Failure::Rejected(_)
         | Failure::Password(_)
         | Failure::WeakPassword(_)
@@ -160,7 +165,6 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::RecordsLost { .. }
         | Failure::WorkloadRejected(_)
         | Failure::KeyReused => REFUSED,
-        Failure::Busy { .. } | Failure::Limited(_) | Failure::ExpiryPending => BUSY,
         Failure::Unavailable(_)
         | Failure::Revision(_)
         | Failure::NotReady

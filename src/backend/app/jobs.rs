@@ -25,6 +25,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>, read_lease: Option
     jobs.spawn(app().sweep_directories());
     jobs.spawn(app().sync_ldap_sources());
     jobs.spawn(app().poll_ldap_sources());
+    jobs.spawn(app().report_stale_directories());
     jobs.spawn(app().keep_trails());
     jobs.spawn(app().keep_tidy());
     jobs.spawn(app().keep_imports());

@@ -7,6 +7,7 @@ use super::tokens::{Tokens, opened, still_owned};
 use super::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::token;
+use crate::domain::directory::ldap::freshness;
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::session::{self, NewRefresh, Refresh, Rotation, Session, Succession, TokenProfile};
 use crate::domain::{AccountId, Action, Actor, Command, Label, Permission, Rejection, level};
@@ -78,6 +79,7 @@ impl App {
         if let Refresh::None | Refresh::Fixed = session.refresh {
             let now = self.now(&view);
             let live = session::find_by_refresh(&view, account, &presented, now)?;
+            freshness::check_refresh(&view, account, &live.session, now)?;
             return self.issue(&view, account, live.session, scope, now, None, &mut mint);
         }
         let (next, action) = successor(&session, asked.token, &mut mint)?;

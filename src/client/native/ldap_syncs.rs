@@ -5,6 +5,7 @@ use std::time::SystemTime;
 
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
+use uuid::Uuid;
 
 use super::{Answer, Call, IdentityProviders, Read, Write};
 use crate::wire;
@@ -33,6 +34,21 @@ pub struct LdapSync {
     /// When it ended.
     #[serde(default, deserialize_with = "wire::maybe_time")]
     pub finished_at: Option<SystemTime>,
+    /// When the last sync ended that was `done` and no dry run.
+    #[serde(default, deserialize_with = "wire::maybe_time")]
+    pub last_complete_at: Option<SystemTime>,
+    /// Whether no sync has completed for three intervals, or for `max_sync_age_minutes`.
+    #[serde(default)]
+    pub stale: bool,
+    /// The users whom it disables, or would, because their entries are disabled. Empty without `iam:users:read`.
+    #[serde(default)]
+    pub disabled_users: Vec<LdapSyncUser>,
+    /// The same for users whose entries were not found.
+    #[serde(default)]
+    pub missing_users: Vec<LdapSyncUser>,
+    /// The groups that lose members, or would. Empty without `iam:groups:read`.
+    #[serde(default)]
+    pub shrinking_groups: Vec<LdapSyncGroup>,
     /// What it found and did. All are 0 while it runs.
     pub counts: LdapSyncCounts,
     /// The first 100 of the entries that were skipped.
@@ -82,6 +98,28 @@ pub struct SkippedLdapEntry {
     pub dn: String,
     /// Why it was skipped.
     pub reason: String,
+}
+
+/// A user whom a sync disables.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct LdapSyncUser {
+    /// The user's ID.
+    pub id: Uuid,
+    /// The username, or else the email address.
+    pub login: String,
+}
+
+/// A group that loses members by a sync.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct LdapSyncGroup {
+    /// The group's ID.
+    pub id: Uuid,
+    /// Its name.
+    pub name: String,
+    /// How many members it loses.
+    pub members_removed: u64,
 }
 
 impl IdentityProviders {

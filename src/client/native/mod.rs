@@ -141,7 +141,9 @@ pub use identity_providers::{
     SamlServiceProvider, TestedProvider,
 };
 pub use imports::{Import, ImportFile, ImportProblem, ImportState, Imports, NewImport};
-pub use ldap_syncs::{LdapSync, LdapSyncCounts, LdapSyncOptions, SkippedLdapEntry};
+pub use ldap_syncs::{
+    LdapSync, LdapSyncCounts, LdapSyncGroup, LdapSyncOptions, LdapSyncUser, SkippedLdapEntry,
+};
 pub use links::{
     Invitation, InvitationReport, Invitations, NewInvitations, NewPerson, PasswordLink, SentInvitation,
     SentInvitations, SkippedAddress,

@@ -58,6 +58,7 @@ pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
         K::DeactivationOverdue => ("Deactivation overdue", "a provisioned application has not deactivated a user for an hour"),
         K::SignInAlert => ("Security alert", "failed sign-ins have raised an alert"),
         K::AccessActivated => ("Administrative rights activated", "a user has activated a group with administrative rights"),
+        K::DirectoryStale => ("LDAP sync overdue", "an LDAP provider has had no complete sync for three intervals"),
         K::RetentionShortened => ("Audit retention shortened", "an administrator has shortened the retention of the audit log"),
         K::PoliciesSuspended => ("Access policies suspended", "an operator has suspended the access policies for administration"),
         K::AccessRequested => ("Access requested", "a user has requested a group"),

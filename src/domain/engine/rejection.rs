@@ -162,6 +162,9 @@ pub enum Rejection {
     AlreadyMember,
     #[error("this has been decided already, or has ended")]
     AlreadyDecided,
+    /// The user's LDAP provider has had no complete sync for longer than it allows. The same request succeeds after one.
+    #[error("the user's directory has not been synced for too long")]
+    DirectoryStale,
 }
 
 /// The kinds of resources that can be missing.
@@ -319,6 +322,7 @@ impl Rejection {
             Self::AlreadyRequested => "already_requested",
             Self::AlreadyMember => "already_member",
             Self::AlreadyDecided => "already_decided",
+            Self::DirectoryStale => "directory_stale",
         }
     }
 }

@@ -11,6 +11,7 @@ mod connection;
 mod entries;
 mod failover;
 mod field;
+mod freshness;
 mod groups;
 mod health;
 mod mapped;

@@ -128,6 +128,11 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
             let group = crate::domain::GroupId::new(uuid::Uuid::nil());
             Content::Notice(Notice::AccessActivated(Label::parse("On-call")?, group))
         }
+        TextKind::DirectoryStale => Content::Notice(Notice::DirectoryStale {
+            provider: crate::domain::federation::ProviderId::parse("ldap")?,
+            name: Label::parse("Company directory")?,
+            cause: crate::domain::directory::ldap::freshness::StaleCause::Failed,
+        }),
         TextKind::RetentionShortened => {
             Content::Notice(Notice::RetentionShortened { due_at: sample.expires_at })
         }

@@ -325,6 +325,8 @@ fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> Str
         format!("{}/access-requests?group={group}", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::RetentionShortened { .. }) = &mail.content {
         format!("{}/settings?tab=advanced", issuer.endpoints.replacen("/oidc/", "/console/", 1))
+    } else if let Content::Notice(Notice::DirectoryStale { provider, .. }) = &mail.content {
+        format!("{}/identity-providers/{provider}", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::SignInAlert(_)) = &mail.content {
         format!("{}/alerts", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if let Content::Notice(Notice::DeactivationOverdue(client)) = &mail.content {
@@ -362,6 +364,9 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
         Content::Notice(Notice::RecoveryCodeUsed { left }) => ("left", left.to_string()),
         Content::Notice(Notice::AccessReview { due_at, .. } | Notice::RetentionShortened { due_at }) => {
             ("due", texts.moment(*due_at))
+        }
+        Content::Notice(Notice::DirectoryStale { name, .. }) => {
+            ("provider", quoted(texts, name).unwrap_or_else(|| "LDAP".to_owned()))
         }
         Content::Notice(Notice::SignInAlert(address)) => ("place", address.to_string()),
         Content::Notice(

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use crate::clock::{LogTime, rfc3339};
+use crate::domain::directory::ldap::freshness::StaleCause;
 use crate::domain::mail::outbox::{Content, Notice};
 use crate::domain::mail::text::{MailText, TextKind, address_in, in_braces};
 use crate::domain::{Label, Timestamp};
@@ -184,6 +185,7 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::AccessNotApproved => ["access_request.subject", "access_not_approved", "access_request.button", ""],
         K::AccessActivated => ["alert.subject", "access_activated", "access_request.button", ""],
         K::RetentionShortened => ["alert.subject", "retention_shortened", "retention_shortened.button", ""],
+        K::DirectoryStale => ["alert.subject", "stale / stale.failed", "retention_shortened.button", ""],
         K::ReviewStarted => ["review.subject", "review / review.due", "review.button", ""],
         K::ReviewReminder => ["review_reminder.subject", "review / review.due", "review.button", ""],
         K::SignInAlert => ["alert.subject", "alert / alert.address", "alert.button", ""],
@@ -205,6 +207,14 @@ fn layout_of(content: &Content) -> [&'static str; 4] {
         ["factor_removed.subject", "factor_removed by_administrator / ask_administrator", "open_factors", ""]
     } else if let Content::Notice(Notice::RequiredFactorsReset) = content {
         ["factor_removed.subject", "required_factors_reset / ask_administrator", "open_factors", ""]
+    } else if let Content::Notice(Notice::DirectoryStale { cause, .. }) = content {
+        let [subject, failed, button, after] = layout(TextKind::DirectoryStale);
+        let before = match cause {
+            StaleCause::Failed => failed,
+            StaleCause::Held => "stale / stale.held",
+            StaleCause::Unfinished => "stale / stale.unfinished",
+        };
+        [subject, before, button, after]
     } else {
         layout(content.text_kind())
     }
@@ -222,6 +232,7 @@ mod tests {
             TextKind::ConfirmSupport,
             TextKind::AccessActivated,
             TextKind::RetentionShortened,
+            TextKind::DirectoryStale,
         ])
     }
 

@@ -17,6 +17,7 @@ use crate::app::{App, Done, Failure, Request};
 use crate::auth::sealed_value::{self, Purpose};
 use crate::auth::token;
 use crate::domain::credential::Basis;
+use crate::domain::directory::ldap::freshness;
 use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME};
 use crate::domain::openid::{OpenIdCommand, consent};
@@ -67,6 +68,8 @@ pub struct Browser {
     pub lacks_factor: bool,
     /// Whether the user must sign in at an exclusive provider before an application accepts this session.
     pub needs_provider: bool,
+    /// The same for the user's LDAP directory, while its last complete sync is too old.
+    pub needs_directory: bool,
 }
 
 /// The next step for a request.
@@ -80,6 +83,8 @@ pub enum Next {
     Answer,
     /// Respond with this error code: a page would be necessary, but the request allows none.
     Refuse(&'static str),
+    /// Respond with a temporary error: the user's LDAP directory has not been synced for too long.
+    DirectoryStale,
 }
 
 /// The maximum age of a request, for example of a page that was left open.
@@ -106,6 +111,12 @@ pub fn decide(
             || authorization.acr.is_none_or(|least| least <= browser.assurance);
         !authorization.wants_sign_in && !browser.needs_provider && is_fresh && is_expected && is_sure
     });
+    if is_good && browser.is_some_and(|browser| browser.needs_directory) {
+        // A user who has just signed in without the directory would come back here for ever.
+        let can_sign_in = !authorization.is_silent && authorization.browser.is_none();
+        return if can_sign_in { Next::SignIn } else { Next::DirectoryStale };
+    }
+
     let wants_consent = authorization.wants_consent || !is_allowed;
     match (is_good, wants_consent, authorization.is_silent) {
         (false, _, true) => Next::Refuse("login_required"),
@@ -135,7 +146,16 @@ impl App {
         let within_reach = super::assurance::within_reach(view, account, session.principal)?;
         let lacks_factor = assurance.lacks_factor(view, account, session.principal, self.now(view))?;
         let needs_provider = !Basis::of_single_sign_on(&session).holds(view, account, self.now(view))?;
-        Ok(Browser { session, authenticated_at, assurance, within_reach, lacks_factor, needs_provider })
+        let needs_directory = !freshness::allows_single_sign_on(view, account, &session, self.now(view))?;
+        Ok(Browser {
+            session,
+            authenticated_at,
+            assurance,
+            within_reach,
+            lacks_factor,
+            needs_provider,
+            needs_directory,
+        })
     }
 
     /// Whether the user does not have to be asked for consent.
@@ -334,6 +354,7 @@ mod tests {
             within_reach,
             lacks_factor: false,
             needs_provider: false,
+            needs_directory: false,
         }
     }
 

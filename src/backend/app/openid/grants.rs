@@ -16,6 +16,7 @@ use crate::app::tokens::opened;
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::{Mint, RequestName};
 use crate::auth::token;
+use crate::domain::directory::ldap::freshness;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientType, GrantType};
 use crate::domain::openid::redirect::RedirectUri;
@@ -388,6 +389,7 @@ impl App {
                 Err(Rejection::BadRefreshToken) => return Ok(Err(BAD_REFRESH)),
                 Err(rejection) => return Err(rejection.into()),
             };
+            freshness::check_refresh(view, account, &live, now)?;
             let (live, view, now) = self.keep_alive(view, account, client, (live, now), request).await?;
             let refresh = Some(Secret::new(token.to_owned()));
             let given = TokenInput {

@@ -20,6 +20,7 @@ mod tests;
 use serde::{Deserialize, Serialize};
 
 use super::{Live, Session, TokenProfile, find_live, live, opened, replaced, save};
+use crate::directory::ldap::freshness;
 use crate::offboarding::last_use;
 use crate::openid::claimed;
 use crate::rows::tables;
@@ -252,6 +253,8 @@ pub(crate) fn succeed(context: &mut Context<'_>, succession: &Succession) -> Res
 
 /// The reply for which a node signs new tokens, with the claims as they are now.
 fn reissue(context: &mut Context<'_>, session: &Session) -> Result<Reply, Rejection> {
+    // This comes after the detection of reuse. A rejection discards the rotation, so the token stays valid.
+    freshness::check_refresh(context.rows, context.account, session, context.at)?;
     claimed::record(context, session.id, session.principal, session.expires_at)?;
     Ok(opened(session))
 }

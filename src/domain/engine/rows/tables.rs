@@ -37,6 +37,7 @@ use crate::directory::ldap::LdapOptions;
 use crate::directory::ldap::bind_failure::BindFailure;
 use crate::directory::ldap::details::DirectoryEndDate;
 use crate::directory::ldap::replica::Evidence;
+use crate::directory::ldap::freshness::FreshnessRow;
 use crate::directory::ldap::sync::{Losses, SyncRun};
 use crate::directory::leavers::Leaver;
 use crate::directory::users::ManagedUser;
@@ -270,6 +271,8 @@ tables! {
     TOMBSTONE: () = 0xb9, since TOMBSTONES, restore KeepCurrent, times none;
     /// By provider uid: only if they are not the defaults.
     PROVIDER_OPTIONS: federation::ProviderOptions = 0xdf, since GUARDS, restore KeepCurrent, times none;
+    /// By provider UID: since when an LDAP provider has had no complete sync.
+    LDAP_FRESHNESS: FreshnessRow = 0x112, since DOMAIN_CONTROLLERS, restore OnlyCurrent, times dropped;
     /// By provider uid.
     HIDDEN_PROVIDER: () = 0xf8, since HIDDEN_PROVIDERS, restore KeepCurrent, times none;
     /// By provider UID: only if it is not the default.

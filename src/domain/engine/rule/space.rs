@@ -333,7 +333,7 @@ impl LdapSourceCommand {
             Self::Store { changes, .. } | Self::StoreFrom { changes, .. } => {
                 changes.iter().all(Change::frees_space)
             }
-            Self::MigratePassword { .. } => false,
+            Self::MigratePassword { .. } | Self::ReportStale { .. } => false,
         }
     }
 }

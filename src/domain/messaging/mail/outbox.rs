@@ -165,6 +165,12 @@ pub enum Notice {
     RetentionShortened {
         due_at: Timestamp,
     },
+    /// To administrators: the LDAP provider with this ID and name has had no complete sync for too long.
+    DirectoryStale {
+        provider: crate::federation::ProviderId,
+        name: Label,
+        cause: crate::directory::ldap::freshness::StaleCause,
+    },
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -286,6 +292,7 @@ impl Content {
             Self::Notice(Notice::AccessReview { is_reminder: true, .. }) => TextKind::ReviewReminder,
             Self::Notice(Notice::AccessActivated(..)) => TextKind::AccessActivated,
             Self::Notice(Notice::RetentionShortened { .. }) => TextKind::RetentionShortened,
+            Self::Notice(Notice::DirectoryStale { .. }) => TextKind::DirectoryStale,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }

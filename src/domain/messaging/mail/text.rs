@@ -71,9 +71,10 @@ pub enum TextKind {
     /// To the reviewers of an access review.
     ReviewStarted,
     ReviewReminder,
-    /// Not in [`TextKind::ALL`], like the next: with a template, an intruder could hide it from the other administrators.
+    /// Not in [`TextKind::ALL`], like the next two: with a template, an intruder could hide it from the other administrators.
     AccessActivated,
     RetentionShortened,
+    DirectoryStale,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -187,6 +188,7 @@ impl TextKind {
             Self::ReviewReminder => ("review_reminder", Some("due"), &[LINK]),
             Self::AccessActivated => ("access_activated", Some("group"), &[LINK]),
             Self::RetentionShortened => ("retention_shortened", Some("due"), &[LINK]),
+            Self::DirectoryStale => ("directory_stale", Some("provider"), &[LINK]),
         }
     }
 
@@ -220,6 +222,8 @@ impl TextKind {
             level::STRICT_MFA
         } else if matches!(self, Self::RetentionShortened) {
             level::RETENTION_DELAY
+        } else if matches!(self, Self::DirectoryStale) {
+            level::DOMAIN_CONTROLLERS
         } else {
             level::INVITATIONS
         }

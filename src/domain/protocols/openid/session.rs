@@ -21,6 +21,7 @@ use super::{api_access, consent, cutoff, profile, proxy};
 use crate::access_policy::Authenticated;
 use crate::access_policy::sessions::{self as policy_sessions, Addresses, SessionTerms};
 use crate::credential::{Basis, Lapse};
+use crate::directory::ldap::freshness;
 use crate::federation::sessions;
 use crate::offboarding::uses::{self, Way};
 use crate::rows::tables;
@@ -368,6 +369,9 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
         || !Basis::of_single_sign_on(&browser.session).holds(context.rows, context.account, context.at)?
     {
         return Err(Rejection::BadCredentials);
+    }
+    if !freshness::allows_single_sign_on(context.rows, context.account, &browser.session, context.at)? {
+        return Err(Rejection::DirectoryStale);
     }
     let own = ClientSession {
         client: code.client.clone(),

@@ -30,7 +30,12 @@ pub(super) fn lines() -> String {
     variants_of("MailCommand", &mails::mail_commands(), &mut text);
     let mut kinds = [
         TextKind::ALL.as_slice(),
-        &[TextKind::ConfirmSupport, TextKind::AccessActivated, TextKind::RetentionShortened],
+        &[
+            TextKind::ConfirmSupport,
+            TextKind::AccessActivated,
+            TextKind::RetentionShortened,
+            TextKind::DirectoryStale,
+        ],
     ]
     .concat();
     kinds.sort_by_key(|kind| *kind as usize);
@@ -125,6 +130,7 @@ fn access_lines(text: &mut String) {
     variants_of("LdapAttribute", &crate::directory::ldap::Attribute::ALL, text);
     variants_of("LdapSyncMode", &ldap_sources::MODES, text);
     variants_of("LdapSyncState", &ldap_sources::STATES, text);
+    variants_of("LdapStaleCause", &ldap_sources::CAUSES, text);
     variants_of("FederationCommand", &federation::commands(), text);
     variants_of("ProviderStep", &federation::steps(), text);
     variants_of("ProviderFlag", &federation::flags(), text);

@@ -163,7 +163,8 @@ const FLAGS: [ProviderFlag; 2] = [ProviderFlag::Hidden(true), ProviderFlag::Rout
 
 pub(super) fn flags() -> Vec<ProviderFlag> {
     let of_enforcement = [ProviderFlag::CoversDomains(true), ProviderFlag::Exempt(enforcement().exempt)];
-    [FLAGS, of_enforcement].concat()
+    let of_ldap = ProviderFlag::Ldap(Box::new(super::ldap_sources::options()));
+    FLAGS.into_iter().chain(of_enforcement).chain([of_ldap]).collect()
 }
 
 pub(super) fn enforcement() -> crate::federation::Enforcement {

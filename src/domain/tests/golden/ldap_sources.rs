@@ -6,16 +6,20 @@ use crate::directory::ExternalName;
 use crate::directory::ldap::bind_failure::BindFailure;
 use crate::directory::ldap::details::{DirectoryEndDate, Expiry, UserDetails};
 use crate::directory::ldap::replica::{Counter, Evidence, Replica, ReplicaId};
-use crate::directory::ldap::sync::{Mode, Report, State, SyncRun};
+use crate::directory::ldap::freshness::{FreshnessRow, StaleCause};
+use crate::directory::ldap::sync::{Losses, Mode, Report, State, SyncRun};
 use crate::directory::ldap::{
-    Attribute, Change, Counts, GroupEntry, Ldap, LdapChanges, LdapProof, LdapSourceCommand, LdapUrl, Preset,
-    UserEntry,
+    Attribute, Change, Counts, GroupEntry, Ldap, LdapChanges, LdapOptions, LdapProof, LdapSourceCommand,
+    LdapUrl, MappedAttribute, Preset, UserEntry,
 };
 use crate::user::attributes::Attributes;
+use crate::federation::ProviderUrl;
+use crate::mail::outbox::Notice;
 
 pub(super) const MODES: [Mode; 5] =
     [Mode::Scheduled, Mode::Requested, Mode::Confirmed, Mode::DryRun, Mode::ConfirmedDryRun];
 pub(super) const STATES: [State; 3] = [State::Done, State::Held, State::Failed];
+pub(super) const CAUSES: [StaleCause; 3] = [StaleCause::Failed, StaleCause::Held, StaleCause::Unfinished];
 
 pub(super) fn commands() -> Vec<LdapSourceCommand> {
     vec![
@@ -38,7 +42,7 @@ pub(super) fn commands() -> Vec<LdapSourceCommand> {
             provider: reference(),
             run: 300,
             report: Box::new(report()),
-            losses: Box::new(crate::directory::ldap::sync::Losses {
+            losses: Box::new(Losses {
                 disabled: vec![user()],
                 missing: Vec::new(),
                 groups: vec![(group(), 300)],
@@ -50,6 +54,7 @@ pub(super) fn commands() -> Vec<LdapSourceCommand> {
             url: url(),
             rejection: Some("text".to_owned()),
         },
+        LdapSourceCommand::ReportStale { provider: reference() },
     ]
 }
 
@@ -133,6 +138,29 @@ pub(super) fn settings_changes() -> LdapChanges {
 
 pub(super) fn settings() -> Ldap {
     Ldap::new(&settings_changes()).unwrap()
+}
+
+pub(super) fn options() -> LdapOptions {
+    LdapOptions {
+        poll_seconds: 300,
+        max_sync_age_minutes: 600,
+        user_attributes: [("a".to_owned(), MappedAttribute::parse("b[]"))].into(),
+        follows_all_nesting: true,
+        changes_passwords: false,
+        password_url: Some(ProviderUrl::parse("password_url", "https://example.com/reset").unwrap()),
+    }
+}
+
+pub(super) fn losses() -> Losses {
+    Losses { disabled: vec![user()], missing: vec![user(), user()], groups: vec![(group(), 300)] }
+}
+
+pub(super) fn freshness() -> FreshnessRow {
+    FreshnessRow { since: at(), is_complete: true, is_reported: false }
+}
+
+pub(super) fn notice() -> Notice {
+    Notice::DirectoryStale { provider: reference().id, name: label(), cause: StaleCause::Held }
 }
 
 pub(super) fn proof() -> LdapProof {

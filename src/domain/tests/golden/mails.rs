@@ -172,6 +172,7 @@ pub(super) fn notices() -> Vec<Notice> {
         super::access_reviews::notice(),
         Notice::AccessActivated(label(), super::access_requests::reference().group),
         Notice::RetentionShortened { due_at: at() },
+        super::ldap_sources::notice(),
     ]
 }
 

@@ -60,6 +60,7 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::AlreadyRequested,
         Rejection::AlreadyMember,
         Rejection::AlreadyDecided,
+        Rejection::DirectoryStale,
     ]
 }
 

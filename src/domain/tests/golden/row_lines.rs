@@ -249,6 +249,9 @@ pub(super) fn lines(text: &mut String) {
         REPAIR_STEP(b"id") = guards::repair_step();
         LASTING_REVOCATION(b"id") = guards::lasting_revocation();
         PROVIDER_OPTIONS(b"id") = federation::options();
+        LDAP_OPTIONS(b"id") = ldap_sources::options();
+        LDAP_LOSSES(b"id") = ldap_sources::losses();
+        LDAP_FRESHNESS(b"id") = ldap_sources::freshness();
         HIDDEN_PROVIDER(b"id") = ();
         LOGO_PART(b"0") = b"PNG".to_vec();
         PROVIDER_MFA(b"id") = federation::via().provider;

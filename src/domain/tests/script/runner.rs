@@ -492,6 +492,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::AddressUnproven
         | Rejection::Restoring
         | Rejection::ExpiryPending
+        | Rejection::DirectoryStale
         | Rejection::ResourceCycle
         | Rejection::ResourceHasChildren
         | Rejection::TooManyAncestors

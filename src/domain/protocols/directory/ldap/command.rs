@@ -63,6 +63,10 @@ pub enum LdapSourceCommand {
         url: LdapUrl,
         rejection: Option<String>,
     },
+    /// Tells the administrators that no sync completes, if that is due.
+    ReportStale {
+        provider: ProviderRef,
+    },
 }
 
 impl Rule for LdapSourceCommand {
@@ -70,6 +74,8 @@ impl Rule for LdapSourceCommand {
         let unaudited = |level| Spec::new(level, Callers::System).standalone(UNAUDITED).unaudited();
         match self {
             Self::RequestSync { .. } => Spec::new(level::LDAP_SOURCES, Callers::SignedIn),
+            // It writes its own audit record, which is a failure.
+            Self::ReportStale { .. } => unaudited(level::DOMAIN_CONTROLLERS),
             Self::MigratePassword { .. } => Spec::new(level::LDAP_SOURCES, Callers::System),
             Self::ScheduleSync { .. } | Self::FinishSync { .. } => unaudited(level::LDAP_SOURCES),
             Self::Store { changes, .. } => {
@@ -87,6 +93,7 @@ impl Rule for LdapSourceCommand {
             Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
+| Self::ReportStale { .. }
             | Self::MigratePassword { .. }
             | Self::StoreFrom { .. }
             | Self::FinishSyncWithLosses { .. }
@@ -105,6 +112,7 @@ impl Rule for LdapSourceCommand {
             | Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
+| Self::ReportStale { .. }
             | Self::MigratePassword { .. }
             | Self::StoreFrom { .. }
             | Self::FinishSyncWithLosses { .. }
@@ -134,6 +142,7 @@ impl Rule for LdapSourceCommand {
                 bind_failure::record(context, provider, (*settings_at, url), rejection.as_deref())
             }
             Self::FinishSync { run, report, .. } => sync::finish(context, provider, *run, report),
+            Self::ReportStale { .. } => super::freshness::report(context, provider),
             Self::MigratePassword { proof, password, .. } => {
                 sign_in::migrate(context, provider, proof, password)
             }
@@ -145,6 +154,7 @@ impl Rule for LdapSourceCommand {
             Self::RequestSync { provider, .. } => {
                 ("identity-provider.request-sync", Resource::Provider(provider.id.clone()).to_string())
             }
+            Self::ReportStale { .. } => (super::freshness::EVENT, String::new()),
             Self::MigratePassword { proof, .. } => {
                 ("password-source.migrate", Principal::User(proof.user).to_string())
             }
@@ -168,6 +178,7 @@ impl LdapSourceCommand {
             | Self::StoreFrom { provider, .. }
             | Self::FinishSyncWithLosses { provider, .. }
             | Self::RecordBind { provider, .. }
+            | Self::ReportStale { provider }
             | Self::MigratePassword { provider, .. } => provider,
         }
     }

@@ -12,7 +12,9 @@ pub mod bind_failure;
 mod change;
 mod command;
 pub(crate) mod details;
+pub mod freshness;
 mod groups;
+pub mod losses;
 pub(crate) mod migration;
 pub mod options;
 pub mod replica;
@@ -116,6 +118,7 @@ pub(crate) fn provider_deleted(context: &mut Context<'_>, provider: ProviderUid)
     tables::LDAP_LOSSES.set(context.rows, context.account, key, None)?;
     tables::LDAP_BIND_FAILURE.set(context.rows, context.account, key, None)?;
     tables::LDAP_OPTIONS.set(context.rows, context.account, key, None)?;
+    tables::LDAP_FRESHNESS.set(context.rows, context.account, key, None)?;
     index::sweep(context)?;
     note_work(context)
 }

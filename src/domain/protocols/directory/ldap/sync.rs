@@ -243,6 +243,7 @@ pub(super) fn finish(
         return Ok(Reply::Changed(false));
     };
     if !run.mode.is_dry_run() {
+        super::freshness::record_sync(context, provider, report.state)?;
         let before =
             run.last_real.replace((context.at, report.state)).map_or(State::Done, |(_, state)| state);
         // A scheduled sync without news would add a hundred records a day.

@@ -1,6 +1,7 @@
 //! The rules that decide races, and those about operators. The stories are in `tests/directories/ldap_source`.
 
 mod replicas;
+mod staleness;
 
 use uuid::Uuid;
 

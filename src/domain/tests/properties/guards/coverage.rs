@@ -19,7 +19,7 @@ const REASONS: [(&str, &[&str]); 11] = [
         &["Trail ConfirmRetention"],
     ),
     ("It changes one setting of a directory. `posix_attributes` tests it.", &["Directory AllowPosix"]),
-    ("It hides an alert, which no guard reads.", &["Alert"]),
+    ("It hides or sends an alert, which no guard reads.", &["Alert", "LdapSource ReportStale"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
         &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],

@@ -87,6 +87,7 @@ impl Node<'_> {
         let uid = self.uid_of(&reference(LDAP));
         let provider = match command {
             LdapSourceCommand::RequestSync { provider, .. }
+            | LdapSourceCommand::ReportStale { provider }
             | LdapSourceCommand::ScheduleSync { provider } => provider,
             LdapSourceCommand::Store { provider, read_at, changes } => {
                 *read_at = self.world.at;
