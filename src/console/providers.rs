@@ -24,6 +24,7 @@ use crate::app::Permit;
 use crate::app::federation::redirect_uri;
 use crate::app::permit::ReadSettings;
 use crate::domain::authority::permission;
+use crate::domain::directory::ldap::options as ldap_options;
 use crate::domain::federation::{
     Enforcement, FederationCommand, Protocol, Provider, ProviderChanges, ProviderId, count_mapped_members,
     enforcement, failure, identity, provider, routing,
@@ -174,6 +175,7 @@ async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String
     let saml = saml::SamlPanels::new(page, provider).await?;
     let is_hidden = routing::is_hidden(page.view, page.account, provider.uid);
     let enforcement = enforcement::of(page.view, page.account, provider.uid)?;
+    let ldap_options = ldap_options::of(page.view, page.account, provider.uid)?;
     let frame = Frame::new(page, Section::Providers, provider.name.to_string())?;
     page.show(&ProviderPage {
         sync: ldap::SyncPanel::new(page, &frame, provider)?,
@@ -184,7 +186,7 @@ async fn show(page: &Page<'_>, provider: &Provider, tested: Option<(bool, String
         connection: connection(provider),
         rules: provider.ldap().map_or_else(
             || rules(provider, is_hidden, &enforcement),
-            |settings| ldap::rules(provider, settings),
+            |settings| ldap::rules(provider, settings, &ldap_options),
         ),
         mapped: mapping::named(page, page.view, provider)?,
         creates_anyone: provider.creates_anyone(),

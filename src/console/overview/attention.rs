@@ -14,7 +14,7 @@ use crate::directories::Expiry;
 use crate::domain::access_review::{AccessReview, Reviewer, list_unreviewable};
 use crate::domain::audit::retention::{self, RetentionChange};
 use crate::domain::authority::permission;
-use crate::domain::directory::ldap::sync;
+use crate::domain::directory::ldap::{freshness, sync};
 use crate::domain::federation::provider;
 use crate::domain::mail::outbox::{self, MailState};
 use crate::domain::mail::{invitation, is_configured};
@@ -89,7 +89,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     }
     if page.holds(permission::READ_SETTINGS)? {
         issues.extend(directory_keys(view, account, now)?);
-        issues.extend(ldap_syncs(view, account)?);
+        issues.extend(ldap_syncs(view, account, now)?);
     }
     if page.holds(permission::READ_WEBHOOKS)? {
         issues.extend(webhooks(view, account)?);
@@ -332,18 +332,22 @@ fn directory_keys(view: &View, account: AccountId, now: Timestamp) -> Result<Vec
     Ok(issues)
 }
 
-/// LDAP providers whose last sync was held, has failed, or could not read an attribute.
-fn ldap_syncs(view: &View, account: AccountId) -> Result<Vec<Issue>, Rejection> {
+/// LDAP providers whose last sync was held, has failed, is overdue, or could not read an attribute.
+fn ldap_syncs(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Issue>, Rejection> {
     let mut issues = Vec::new();
     for provider in
         provider::list(view, account)?.into_iter().map(|row| row.value).filter(|one| one.is_enabled)
     {
-        let Some(run) = sync::find(view, account, provider.uid)? else { continue };
+        let run = sync::find(view, account, provider.uid)?;
+        let result = run.as_ref().and_then(|run| run.result.as_ref());
         let has_warning =
-            run.result.is_some_and(|(_, report)| report.state == sync::State::Done && report.error.is_some());
-        let (tone, what) = match run.last_real {
+            result.is_some_and(|(_, report)| report.state == sync::State::Done && report.error.is_some());
+        let is_stale = freshness::of(view, account, &provider)?.is_stale(now);
+
+        let (tone, what) = match run.and_then(|run| run.last_real) {
             Some((_, sync::State::Held)) => ("warn", "is held"),
             Some((_, sync::State::Failed)) => ("bad", "has failed"),
+            Some(_) | None if is_stale => ("bad", "is overdue"),
             Some(_) if has_warning => ("warn", "cannot read an attribute"),
             Some((_, sync::State::Done)) | None => continue,
         };

@@ -89,6 +89,8 @@ pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
     let defaults = Values::from_iter([("update_profile", ON.to_owned())]);
     let values = if kind == ProviderKind::Saml {
         saml::with_metadata(page, &typed).await.map(saml::fields::with_default_subject)
+    } else if kind == ProviderKind::Ldap {
+        Ok(super::ldap::with_preset(typed.clone()))
     } else {
         Ok(typed.clone())
     };
@@ -140,7 +142,7 @@ fn suggested(page: &Page<'_>, kind: ProviderKind) -> Result<Values, Problem> {
     ];
     let mut values: Values = texts.into_iter().map(|(name, text)| (name, text.to_owned())).collect();
     if kind == ProviderKind::Ldap {
-        super::ldap::suggest(&mut values);
+        super::ldap::suggest(page.view, &mut values)?;
     }
     suggest_whole_domains(page.view, &mut values)?;
     Ok(values)
@@ -250,6 +252,7 @@ fn values_of(page: &Page<'_>, rows: &View, provider: &Provider) -> Result<Values
     let view = serde_json::to_value(view).map_err(|_| Problem::internal())?;
     let mut values = Values::of_json(&fields::of(provider.kind(), false), &view);
     fields::attribute_names(provider.kind()).fill(&mut values, &view);
+    super::ldap::fill(&mut values, &view);
     mapping::fill(&mut values, page, rows, provider)?;
     Ok(values)
 }
@@ -267,6 +270,7 @@ pub(super) fn parse(
             saml::fields::reshape(&mut patch);
         }
         fields::attribute_names(kind).reshape(&mut patch, typed);
+        super::ldap::reshape(&mut patch)?;
         let request: ProviderRequest = json::from_members(&patch)?;
         request.parse(page.app, page.account, kind, uid)
     })

@@ -1,19 +1,21 @@
 //! What the console has only for LDAP providers: their fields, and their sync.
 
 use askama::Template;
+use serde_json::{Map, Value};
 
 use super::attribute_names::AttributeNames;
 use super::fields::About;
 use super::{existing, page_of};
 use crate::api::{Answer, Route};
-use crate::controls::Input::{Certificates, Choice, Code, Lines, Number, Secret, Text};
-use crate::controls::{FLAG, Field, ON, Values};
-use crate::domain::Action;
+use crate::controls::Input::{Block, Certificates, Choice, Code, Lines, Number, Secret, Text};
+use crate::controls::{FLAG, Field, ON, Values, entries};
 use crate::domain::authority::permission;
+use crate::domain::directory::ldap::losses::{self, NamedLosses};
 use crate::domain::directory::ldap::sync::{self, Report, State, SyncRun};
-use crate::domain::directory::ldap::{Ldap, LdapSourceCommand, Preset};
-use crate::domain::federation::Provider;
-use crate::forms::{ask_first, by_api};
+use crate::domain::directory::ldap::{Ldap, LdapOptions, LdapSourceCommand, Preset, freshness, options};
+use crate::domain::federation::{Provider, ProviderUrl};
+use crate::domain::{Action, Read, Rejection, level};
+use crate::forms::by_api;
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
 use crate::numbers::grouped;
@@ -38,7 +40,32 @@ pub(super) struct SyncPanel {
     schedule: String,
     may_write: bool,
     is_enabled: bool,
+    last_complete: Option<Moment>,
+    /// What it means that the provider is stale; `None` if it is not.
+    stale: Option<&'static str>,
     run: Option<RunSummary>,
+    losses: LossList,
+}
+
+/// Who loses access by the last sync, as far as the visitor may read users and groups.
+#[derive(Template)]
+#[template(path = "provider_losses.html", config = "pages/askama.toml")]
+struct LossList {
+    /// The console's URL for the account.
+    base: String,
+    named: NamedLosses,
+}
+
+impl askama::filters::HtmlSafe for LossList {}
+
+#[derive(Template)]
+#[template(path = "provider_confirm_sync.html", config = "pages/askama.toml")]
+struct ConfirmForm {
+    frame: Frame,
+    losses: LossList,
+    back: String,
+    /// The equivalent shell command.
+    same: String,
 }
 
 impl askama::filters::HtmlSafe for SyncPanel {}
@@ -99,7 +126,7 @@ const CERTIFICATES: Field = Field::new(
     Certificates,
     "Empty: the certificate authorities of the system.",
 );
-const ENTRIES: [Field; 4] = [
+const ENTRIES: [Field; 3] = [
     Field::new(
         "users_base",
         "Users base DN",
@@ -119,8 +146,53 @@ const ENTRIES: [Field; 4] = [
         Code("ou=groups,dc=example,dc=com"),
         "Empty: no groups are synced.",
     ),
-    Field::new("groups_filter", "Groups filter", Code(""), "Nested groups are flattened. Empty: all groups."),
 ];
+const GROUPS_FILTER: Field =
+    Field::new("groups_filter", "Groups filter", Code(""), "Nested groups are flattened. Empty: all groups.");
+const NEW_GROUPS_FILTER: Field = Field::new(
+    GROUPS_FILTER.name,
+    GROUPS_FILTER.label,
+    Code(""),
+    "Nested groups are flattened. Empty: the security groups of Active Directory, or all groups of another server.",
+);
+/// Windows grants nothing by distribution lists, whose members often manage them.
+const SECURITY_GROUPS: &str = "(&(objectClass=group)(groupType:1.2.840.113556.1.4.803:=2147483648))";
+const FOLLOW_ALL_NESTING: Field = Field::new(
+    "follow_all_nesting",
+    "Follow all nesting",
+    FLAG,
+    "Members of nested groups count even if those groups are outside the groups base DN or the filter.",
+);
+const USER_ATTRIBUTES: Field = Field::new(
+    "user_attributes",
+    "User attributes",
+    Block("department = department"),
+    "One per line: the key in the user's attributes, =, and the LDAP attribute. Add [] to the attribute for a list of all values.",
+);
+const CHANGE_PASSWORDS: Field = Field::new(
+    "change_passwords",
+    "Change expired passwords",
+    FLAG,
+    "Users change an expired or first password on the sign-in page. Requires Active Directory.",
+);
+const PASSWORD_URL: Field = Field::new(
+    "password_url",
+    "Password reset URL",
+    Code("https://passwords.example.com"),
+    "Users who have forgotten their password are sent there.",
+);
+const POLL_SECONDS: Field = Field::new(
+    "poll_seconds",
+    "Poll interval",
+    Number(0, LdapOptions::MAX_POLL_SECONDS as u64, "seconds"),
+    "Polls find changed and disabled users between scheduled syncs. 0 for none.",
+);
+const MAX_SYNC_AGE: Field = Field::new(
+    "max_sync_age_minutes",
+    "Maximum sync age",
+    Number(0, u32::MAX as u64, "minutes"),
+    "While the last complete sync is older, tokens are not refreshed and SSO requires a new sign-in. At least twice the sync interval, or 0 for no limit.",
+);
 pub(super) const ATTRIBUTES: AttributeNames = AttributeNames(&[
     ("id", Field::new("id_attribute", "ID attribute", Code("objectGUID, or entryUUID for OpenLDAP"), "")),
     (
@@ -143,7 +215,7 @@ const RULES: [Field; 6] = [
         "domains",
         "Email domains",
         Lines("example.com"),
-        "Addresses in these domains count as verified, and entries with other addresses get no user. Empty: any address.",
+        "This excludes others: entries with an email address in another domain get no user. Addresses in these domains count as verified. Empty: any address.",
     ),
     Field::new(
         "link",
@@ -176,15 +248,85 @@ const RULES: [Field; 6] = [
 
 pub(super) fn fields(is_new: bool) -> Vec<Field> {
     let (server, password): (&[Field], _) = if is_new { (&SERVER, NEW_PASSWORD) } else { (&[], PASSWORD) };
-    let settings = [&[NAME], server, &CONNECTION, &[password, CERTIFICATES], &ENTRIES, &RULES].concat();
-    settings.into_iter().chain(ATTRIBUTES.fields()).collect()
+    let groups_filter = if is_new { NEW_GROUPS_FILTER } else { GROUPS_FILTER };
+    let change_passwords = if is_new { CHANGE_PASSWORDS.only("active_directory") } else { CHANGE_PASSWORDS };
+    let [interval, rules @ ..] = RULES;
+
+    let settings = [
+        &[NAME],
+        server,
+        &CONNECTION,
+        &[password, CERTIFICATES],
+        &ENTRIES,
+        &[
+            groups_filter,
+            interval,
+            POLL_SECONDS,
+            MAX_SYNC_AGE,
+            FOLLOW_ALL_NESTING,
+            USER_ATTRIBUTES,
+            PASSWORD_URL,
+        ],
+        &rules,
+        &[change_passwords],
+    ];
+    settings.concat().into_iter().chain(ATTRIBUTES.fields()).collect()
 }
 
 /// Adds what the form of a new provider suggests.
-pub(super) fn suggest(values: &mut Values) {
+pub(super) fn suggest(rows: &dyn Read, values: &mut Values) -> Result<(), Rejection> {
     values.set("preset", Preset::ActiveDirectory.name());
     values.set("sync_minutes", Ldap::DEFAULT_SYNC_MINUTES.to_string());
     values.set("create", ON);
+    values.set(POLL_SECONDS.name, LdapOptions::DEFAULT_POLL_SECONDS.to_string());
+    values.set(MAX_SYNC_AGE.name, "0");
+
+    // During an upgrade, some nodes do not know these yet.
+    if level::of(rows)? >= level::DOMAIN_CONTROLLERS {
+        values.set(FOLLOW_ALL_NESTING.name, ON);
+        values.set(CHANGE_PASSWORDS.name, ON);
+    }
+    Ok(())
+}
+
+/// The values of a new provider, with what follows from the chosen server.
+pub(super) fn with_preset(mut typed: Values) -> Values {
+    if typed.text("preset") != Preset::ActiveDirectory.name() {
+        // The browser also sends a hidden switch.
+        typed.set(CHANGE_PASSWORDS.name, "");
+        // A rejected form may still have the filter of the other server.
+        if typed.text(GROUPS_FILTER.name) == SECURITY_GROUPS {
+            typed.set(GROUPS_FILTER.name, "");
+        }
+    } else if typed.text(GROUPS_FILTER.name).trim().is_empty() {
+        typed.set(GROUPS_FILTER.name, SECURITY_GROUPS);
+    }
+    typed
+}
+
+/// Writes the `user_attributes` in a response of the API as lines.
+pub(super) fn fill(values: &mut Values, view: &Value) {
+    if let Some(Value::Object(mapped)) = view.get(USER_ATTRIBUTES.name) {
+        let lines = mapped.iter().map(|(key, name)| format!("{key} = {}", name.as_str().unwrap_or_default()));
+        values.set(USER_ATTRIBUTES.name, lines.collect::<Vec<_>>().join("\n"));
+    }
+}
+
+/// Replaces these lines in a patch by the API's object.
+pub(super) fn reshape(patch: &mut Map<String, Value>) -> Result<(), Rejection> {
+    let Some(Value::String(text)) = patch.get(USER_ATTRIBUTES.name) else { return Ok(()) };
+    let invalid = |rule: &str| Rejection::invalid(USER_ATTRIBUTES.name, rule);
+
+    let mut mapped = Map::new();
+    for line in entries(text) {
+        let (key, name) =
+            line.split_once('=').ok_or_else(|| invalid("write each line as key = attribute"))?;
+        if mapped.insert(key.trim().to_owned(), name.trim().into()).is_some() {
+            return Err(invalid("each key can be mapped only once"));
+        }
+    }
+    patch.insert(USER_ATTRIBUTES.name.to_owned(), mapped.into());
+    Ok(())
 }
 
 pub(super) fn connection(ldap: &Ldap) -> Vec<(&'static str, String)> {
@@ -201,9 +343,12 @@ pub(super) fn connection(ldap: &Ldap) -> Vec<(&'static str, String)> {
     facts
 }
 
-pub(super) fn rules(provider: &Provider, ldap: &Ldap) -> Vec<(&'static str, String)> {
+pub(super) fn rules(provider: &Provider, ldap: &Ldap, options: &LdapOptions) -> Vec<(&'static str, String)> {
     let either = |is_on: bool, on: &str, off: &str| if is_on { on } else { off }.to_owned();
     let takes_over = provider.link == crate::domain::federation::LinkPolicy::VerifiedEmail;
+    let mapped: Vec<&str> = options.user_attributes.keys().map(String::as_str).collect();
+    let limit = format!("{} minutes", grouped(options.max_sync_age_minutes.into()));
+
     vec![
         ("Domains", super::listed(&provider.domains, "Any")),
         (
@@ -222,27 +367,73 @@ pub(super) fn rules(provider: &Provider, ldap: &Ldap) -> Vec<(&'static str, Stri
             "Enforce SSO",
             either(provider.is_exclusive, "Its users sign in only with their password there", "No"),
         ),
+        (
+            "Expired passwords",
+            either(options.changes_passwords, "Changed on the sign-in page", "Changed in the directory"),
+        ),
+        (PASSWORD_URL.label, options.password_url.as_ref().map_or("None", ProviderUrl::as_str).to_owned()),
+        (USER_ATTRIBUTES.label, either(mapped.is_empty(), "None", &mapped.join(", "))),
+        (
+            "Nested groups",
+            either(options.follows_all_nesting, "All are followed", "Only synced ones are followed"),
+        ),
+        (MAX_SYNC_AGE.label, either(options.max_sync_age_minutes == 0, "No limit", &limit)),
     ]
 }
 
 impl SyncPanel {
     pub(super) fn new(page: &Page<'_>, frame: &Frame, provider: &Provider) -> Result<Option<Self>, Problem> {
         let Some(ldap) = provider.ldap() else { return Ok(None) };
+        let freshness = freshness::of(page.view, page.account, provider)?;
+        let poll_seconds = options::of(page.view, page.account, provider.uid)?.poll_seconds;
+        let consequence = if freshness.is_over_limit(page.now()) {
+            "Until one does, its users cannot refresh tokens, and SSO requires a new sign-in."
+        } else {
+            "People who have left may still have access."
+        };
+
         Ok(Some(Self {
             once: frame.once.clone(),
             path: page_of(page, &provider.id),
-            schedule: match ldap.sync_minutes {
-                0 => "Only on request".to_owned(),
-                minutes => format!("Every {} minutes", grouped(minutes.into())),
+            schedule: match (ldap.sync_minutes, poll_seconds) {
+                (0, _) => "Only on request".to_owned(),
+                (minutes, 0) => format!("Every {} minutes", grouped(minutes.into())),
+                (minutes, seconds) => format!(
+                    "Every {} minutes, with a poll for changes every {} seconds",
+                    grouped(minutes.into()),
+                    grouped(seconds.into())
+                ),
             },
             may_write: page.holds(permission::EVERYTHING)?,
             is_enabled: provider.is_enabled,
+            last_complete: freshness.last_complete_at.map(|at| Moment::new(at, page.now())),
+            stale: freshness.is_stale(page.now()).then_some(consequence),
+            losses: LossList::new(page, provider)?,
             run: sync::find(page.view, page.account, provider.uid)?.map(|run| RunSummary::new(page, run)),
         }))
     }
 
     fn is_running(&self) -> bool {
         self.run.as_ref().is_some_and(|run| run.report.is_none())
+    }
+}
+
+impl LossList {
+    fn new(page: &Page<'_>, provider: &Provider) -> Result<Self, Problem> {
+        let mut named = losses::name(page.view, page.account, provider.uid)?;
+        if !page.holds(permission::READ_USERS)? {
+            named.disabled.clear();
+            named.missing.clear();
+        }
+        if !page.holds(permission::READ_GROUPS)? {
+            named.groups.clear();
+        }
+        Ok(Self { base: format!("/console/{}", page.account), named })
+    }
+
+    fn is_cut(&self) -> bool {
+        [self.named.disabled.len(), self.named.missing.len(), self.named.groups.len()]
+            .contains(&sync::MAX_NAMED)
     }
 }
 
@@ -300,14 +491,13 @@ async fn start_sync(page: &Page<'_>, is_dry_run: bool) -> Answer {
 }
 
 async fn ask_to_confirm(page: &Page<'_>) -> Answer {
-    let id = existing(page, &page.permit()?)?.value.id;
+    let provider = existing(page, &page.permit()?)?.value;
     let frame = Frame::new(page, Section::Providers, "Confirm the sync?")?;
-    let text = "The directory is read again. All users who are missing there are disabled and signed out, however many they are. \
-                Missing groups are emptied. Values that cannot be read count as deleted: memberships, email addresses and names are \
-                removed. A later sync restores what is back.";
-    let same =
-        by_api(&frame, "POST", &format!("identity-providers/{id}/sync")) + r#" --json '{"confirm": true}'"#;
-    ask_first(page, frame, text, "Confirm sync", page_of(page, &id), same)
+    let path = format!("identity-providers/{}/sync", provider.id);
+    let same = by_api(&frame, "POST", &path) + r#" --json '{"confirm": true}'"#;
+
+    let losses = LossList::new(page, &provider)?;
+    page.show(&ConfirmForm { frame, losses, back: page_of(page, &provider.id), same })
 }
 
 async fn confirm(page: &Page<'_>) -> Answer {

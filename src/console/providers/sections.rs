@@ -70,7 +70,7 @@ impl Section {
 
     fn of(field: &Field) -> Self {
         match field.name {
-            "users_base" | "groups_base" => Self::Entries,
+            "users_base" | "groups_base" | "user_attributes" => Self::Entries,
             "domains"
             | "link"
             | "create"
@@ -79,10 +79,22 @@ impl Section {
             | "enforce_for_domains"
             | "exempt_emails"
             | "route_by_domain"
+            | "change_passwords"
+            | "password_url"
             | "hidden" => Self::Rules,
             "claim" | "groups_attribute" => Self::Groups,
-            "users_filter" | "groups_filter" | "sync_minutes" | "migrate_passwords" | "scopes"
-            | "structured" | "update_profile" | "sign_requests" | "encrypt" => Self::Advanced,
+            "users_filter"
+            | "groups_filter"
+            | "sync_minutes"
+            | "poll_seconds"
+            | "max_sync_age_minutes"
+            | "follow_all_nesting"
+            | "migrate_passwords"
+            | "scopes"
+            | "structured"
+            | "update_profile"
+            | "sign_requests"
+            | "encrypt" => Self::Advanced,
             // It cannot change, so nobody may overlook it.
             "subject_attribute" => Self::Connection,
             name if name.ends_with("_attribute") => Self::Advanced,

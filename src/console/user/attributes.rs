@@ -5,10 +5,12 @@ use serde::Deserialize;
 
 use super::About;
 use crate::api::Answer;
+use crate::app::Failure;
 use crate::attribute_rows::{AttributeRows, list_of};
+use crate::domain::directory::ldap;
 use crate::domain::user::UserCommand;
 use crate::domain::user::attributes::{self, Attributes};
-use crate::domain::{Action, Reply, Resource, UserId, directory};
+use crate::domain::{Action, Rejection, Reply, Resource, UserId, directory};
 use crate::forms::{Change, undo_of};
 use crate::frame::{Frame, Section};
 use crate::http::problem::Problem;
@@ -19,6 +21,8 @@ pub(super) struct AttributeList {
     /// Names and values. A value that is not a string is shown as JSON.
     pub(super) list: Vec<(String, String)>,
     pub(super) may_edit: bool,
+    /// The keys that the user's LDAP provider maps.
+    pub(super) mapped: Vec<String>,
 }
 
 #[derive(Template)]
@@ -28,7 +32,10 @@ struct AttributesForm {
     id: UserId,
     name: String,
     rows: AttributeRows,
+    mapped: Vec<String>,
     revision: u64,
+    /// Whether the form was rejected because it changes one of the `mapped` keys.
+    changes_mapped: bool,
     /// The attributes that another user has saved in the meantime.
     theirs: Option<Vec<(String, String)>>,
 }
@@ -43,9 +50,14 @@ struct Shown {
 impl AttributeList {
     pub(super) fn new(about: &About<'_>) -> Result<Self, Problem> {
         let stored = attributes::of(about.permit.rows(), about.permit.account(), about.user.id)?;
-        let is_managed =
-            directory::of_user(about.permit.rows(), about.permit.account(), about.user.id)?.is_some();
-        Ok(Self { list: list_of(&stored), may_edit: !is_managed && about.may(&set(about, stored))? })
+        let manager = directory::of_user(about.permit.rows(), about.permit.account(), about.user.id)?;
+        // A SCIM directory owns all attributes, an LDAP provider only those that it maps.
+        let is_editable = manager.is_none_or(|manager| manager.ldap_provider().is_some());
+        Ok(Self {
+            list: list_of(&stored),
+            may_edit: is_editable && about.may(&set(about, stored))?,
+            mapped: list_mapped(about)?,
+        })
     }
 
     /// The job title and the department, as far as the user has attributes with their usual names.
@@ -66,10 +78,19 @@ impl AttributesForm {
             id: about.user.id,
             name: called(&about.user),
             rows,
+            mapped: list_mapped(about)?,
             revision,
+            changes_mapped: false,
             theirs: None,
         })
     }
+}
+
+fn list_mapped(about: &About<'_>) -> Result<Vec<String>, Problem> {
+    let rows = about.permit.rows();
+    let account = about.permit.account();
+    let Some(provider) = ldap::provider_of(rows, account, about.user.id)? else { return Ok(Vec::new()) };
+    Ok(ldap::options::of(rows, account, provider.uid)?.user_attributes.into_keys().collect())
 }
 
 fn set(about: &About<'_>, attributes: Attributes) -> Action {
@@ -97,6 +118,10 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
             let (theirs, newest) = stored.map(|row| (row.value, row.revision)).unwrap_or_default();
             (form.revision, form.theirs) = (newest, Some(list_of(&theirs)));
             return page.conflict(&form);
+        }
+        Saved::Failed(Failure::Rejected(Rejection::ManagedElsewhere)) if !form.mapped.is_empty() => {
+            form.changes_mapped = true;
+            return page.invalid(&form);
         }
         Saved::Failed(failure) => return Err(page.problem(failure)),
     };
