@@ -5,6 +5,7 @@ mod app_passwords;
 mod attributes;
 mod controllers;
 mod domains;
+mod freshness;
 mod hidden;
 mod imported;
 mod polls;

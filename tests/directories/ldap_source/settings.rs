@@ -34,6 +34,12 @@ async fn bad_settings_are_rejected_with_their_field() {
         ("attributes", json!({"attributes": {"photo": "jpegPhoto"}})),
         ("attributes", json!({"attributes": {"login": "uid)(a"}})),
         ("sync_minutes", json!({"sync_minutes": 4})),
+        ("poll_seconds", json!({"poll_seconds": 3_601})),
+        ("max_sync_age_minutes", json!({"max_sync_age_minutes": 29})),
+        ("user_attributes", json!({"user_attributes": {"a b": "cn"}})),
+        ("user_attributes", json!({"user_attributes": {"hash": "userPassword[]"}})),
+        ("change_passwords", json!({"change_passwords": true})),
+        ("password_url", json!({"password_url": "javascript:alert(1)"})),
         ("migrate_passwords", json!({"migrate_passwords": true, "exclusive": true})),
         ("client_id", json!({"client_id": "conclave"})),
         ("trust_mfa", json!({"trust_mfa": true})),
@@ -186,4 +192,85 @@ async fn the_console_adds_a_provider_and_confirms_a_held_sync() {
     ada.get(PROVIDER).await.says("6 users are missing");
     ada.get(&format!("{PROVIDER}/confirm-sync")).await.form("/confirm-sync").submit(&mut ada).await;
     assert_eq!(corp.finished().await["counts"]["users_disabled"], 6);
+}
+
+#[tokio::test]
+async fn options_are_patched_configured_and_restored_to_their_defaults() {
+    let corp = Corp::active_directory(1).await;
+    let defaults = corp.get(PROVIDER).await;
+    let options = json!({
+        "poll_seconds": 0, "max_sync_age_minutes": 30, "follow_all_nesting": true, "change_passwords": true,
+        "user_attributes": {"department": "department", "sshPublicKey": "altSecurityIdentities[]"},
+        "password_url": "https://passwords.stories.test/reset?from=sso",
+    });
+    let options = options.as_object().unwrap();
+    let mut provider = corp.settings();
+    provider.as_object_mut().unwrap().remove("id");
+    let apply = async |provider: &Value| {
+        let body = json!({"config": {"version": 1, "identity_providers": {"corp": provider}}});
+        corp.send("POST", "/config/apply", body).await.is(200).json["changes"].clone()
+    };
+    apply(&provider).await;
+    assert_eq!(apply(&provider).await, json!([]));
+
+    provider.as_object_mut().unwrap().extend(options.clone());
+    provider["user_attributes"]["sshPublicKey"] = json!("altSecurityIdentities");
+    assert_ne!(apply(&provider).await, json!([]));
+    assert_eq!(apply(&provider).await, json!([]));
+    let shown = corp.get(PROVIDER).await;
+    assert!(options.iter().all(|(name, value)| shown[name] == *value), "{shown}");
+
+    for minutes in [0, 16] {
+        let rejected = corp.send("PATCH", PROVIDER, json!({"sync_minutes": minutes})).await.is(400);
+        assert_eq!(rejected.json["field"], "max_sync_age_minutes");
+    }
+    corp.change(json!({"sync_minutes": 60, "max_sync_age_minutes": 120})).await;
+    assert_eq!(corp.get(PROVIDER).await["poll_seconds"], 0);
+
+    corp.change(options.keys().map(|name| (name.clone(), Value::Null)).collect()).await;
+    let shown = corp.get(PROVIDER).await;
+    assert!(options.keys().all(|name| shown[name] == defaults[name]), "{shown}");
+    assert_eq!((&shown["poll_seconds"], &shown["follow_all_nesting"]), (&json!(30), &json!(false)));
+}
+
+#[tokio::test]
+async fn the_console_suggests_the_defaults_that_fit_the_server() {
+    let corp = Corp::open_ldap(1).await;
+    let mut ada = Visitor::enter(&corp.cluster, &corp.account, &corp.account.email).await;
+    let url = format!("ldap://{}", corp.server.plain);
+    for (preset, is_windows) in [("active_directory", true), ("openldap", false)] {
+        let form = ada.get("/new-identity-provider?type=ldap").await.form("/ldap").with(&[
+            ("id", preset),
+            ("preset", preset),
+            ("urls", &url),
+            ("users_base", BASE),
+            ("user_attributes", "team = ou[]\r\ntitle=title"),
+        ]);
+        form.clone().with(&[("user_attributes", "team")]).submit(&mut ada).await.answers(422, "each line");
+        form.submit(&mut ada).await.says("team, title");
+
+        let path = format!("/identity-providers/{preset}");
+        ada.get(&format!("{path}/edit")).await.form("/edit").submit(&mut ada).await.says("was saved");
+        let shown = corp.get(&path).await;
+        assert_eq!(shown["user_attributes"], json!({"team": "ou[]", "title": "title"}));
+        assert_eq!(shown["groups_filter"].as_str().unwrap().contains("groupType"), is_windows);
+        assert!(shown["change_passwords"] == is_windows && shown["follow_all_nesting"] == true, "{shown}");
+    }
+}
+
+#[tokio::test]
+async fn the_console_edits_the_attributes_that_the_provider_does_not_map() {
+    let corp = Corp::open_ldap(1).await;
+    corp.change(json!({"user_attributes": {"department": "ou"}})).await;
+    corp.server.add_user("ann");
+    corp.sync(json!({})).await;
+    let user = format!("/users/{}", corp.get("/users/ann").await["id"].as_str().unwrap());
+    let mut ada = Visitor::enter(&corp.cluster, &corp.account, &corp.account.email).await;
+    ada.get(&user).await.says("From the directory").says("Edit attributes");
+
+    for (name, status, text) in [("department", 422, "Nothing was saved"), ("desk", 200, "were saved")] {
+        let page = ada.get(&format!("{user}/attributes")).await.says("come from the directory");
+        let form = page.form("/attributes").with(&[("attributes.1.name", name), ("attributes.1.value", "7")]);
+        form.submit(&mut ada).await.answers(status, text);
+    }
 }

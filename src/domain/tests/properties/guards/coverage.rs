@@ -13,12 +13,13 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 11] = [
+const REASONS: [(&str, &[&str]); 12] = [
     (
         "It lets old records go, which no guard reads. The tests of requests have its histories.",
         &["Trail ConfirmRetention"],
     ),
     ("It changes one setting of a directory. `posix_attributes` tests it.", &["Directory AllowPosix"]),
+    ("It stores a report about an LDAP server, which no guard reads.", &["LdapSource FinishSyncWithLosses", "LdapSource RecordBind"]),
     ("It hides or sends an alert, which no guard reads.", &["Alert", "LdapSource ReportStale"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
