@@ -23,8 +23,8 @@ pub use dn::{Dn, DnError, Rdn, push_escaped};
 pub use filter::{Assertion, Filter, FilterError, MAX_FILTER_DEPTH, MAX_FILTER_PARTS, Substrings, Test};
 pub use matching::{TextTest, fold};
 pub use message::{
-    Attribute, Bind, Compare, Credentials, Entry, EntryWriter, LdapResult, Message, Operation, Request,
-    Response, ResultCode, Scope, Search, SecretBytes, Write,
+    Attribute, Bind, Compare, Credentials, Entry, EntryWriter, LdapResult, Message, Modification, Modify,
+    Operation, Request, Response, ResultCode, Scope, Search, SecretBytes, Write,
 };
 
 /// The object identifiers of extensions.

@@ -5,7 +5,9 @@ mod response;
 #[cfg(test)]
 mod tests;
 
-pub use request::{Bind, Compare, Credentials, Request, Scope, Search, SecretBytes, Write};
+pub use request::{
+    Bind, Compare, Credentials, Modification, Modify, Request, Scope, Search, SecretBytes, Write,
+};
 pub use response::{Attribute, Entry, EntryWriter, LdapResult, Response, ResultCode};
 
 use crate::Control;

@@ -5,7 +5,7 @@ use std::fmt;
 use zeroize::Zeroizing;
 
 use super::Operation;
-use crate::ber::{self, BOOLEAN, DecodeError, ENUMERATED, INTEGER, Reader, SEQUENCE, STRING, Writer};
+use crate::ber::{self, BOOLEAN, DecodeError, ENUMERATED, INTEGER, Reader, SEQUENCE, SET, STRING, Writer};
 use crate::{Filter, oid};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,7 +21,8 @@ pub enum Request {
         oid: String,
         value: Option<SecretBytes>,
     },
-    /// A change, of which only the kind is read or written.
+    Modify(Modify),
+    /// Any other change, of which only the kind is read or written.
     Write(Write),
 }
 
@@ -164,6 +165,60 @@ pub struct Compare {
     pub value: SecretBytes,
 }
 
+/// Changes of one entry. The server applies all of them, in order, or none.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Modify {
+    pub dn: String,
+    pub changes: Vec<Modification>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Modification {
+    /// [`Modification::ADD`], [`Modification::DELETE`], or one that is never sent.
+    pub operation: u32,
+    pub attribute: String,
+    pub values: Vec<SecretBytes>,
+}
+
+impl Modification {
+    pub const ADD: u32 = 0;
+    pub const DELETE: u32 = 1;
+}
+
+impl Modify {
+    fn read(mut fields: Reader<'_>) -> Result<Self, DecodeError> {
+        let dn = fields.text(STRING)?;
+        let changes = fields.nested(SEQUENCE)?.all(|changes| {
+            let mut change = changes.nested(SEQUENCE)?;
+            let operation = change.number(ENUMERATED)?;
+            let mut fields = change.nested(SEQUENCE)?;
+            let attribute = fields.text(STRING)?;
+            let values = fields.nested(SET)?.all(|values| values.bytes(STRING).map(SecretBytes::from))?;
+            Ok(Modification { operation, attribute, values })
+        })?;
+        Ok(Self { dn, changes })
+    }
+
+    fn write(&self, writer: &mut Writer<'_>) {
+        writer.bytes(STRING, &self.dn);
+        writer.nested(SEQUENCE, |writer| {
+            for Modification { operation, attribute, values } in &self.changes {
+                writer.nested(SEQUENCE, |writer| {
+                    writer.number(ENUMERATED, *operation);
+                    writer.nested(SEQUENCE, |writer| {
+                        writer.bytes(STRING, attribute);
+                        writer.nested(SET, |writer| {
+                            for value in values {
+                                writer.bytes(STRING, value.expose());
+                            }
+                        });
+                    });
+                });
+            }
+        });
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Write {
     Modify,
@@ -178,7 +233,7 @@ impl Write {
     /// The tags of the request and of the response.
     pub(super) const fn tags(self) -> (u8, u8) {
         match self {
-            Self::Modify => (0x66, 0x67),
+            Self::Modify => (MODIFY, 0x67),
             Self::Add => (0x68, 0x69),
             Self::Delete => (0x4a, 0x6b),
             Self::Rename => (0x6c, 0x6d),
@@ -210,6 +265,8 @@ impl Operation for Request {
                     value: pair.bytes(STRING)?.into(),
                 })
             }
+            // A read-only server rejects a malformed one like any other.
+            MODIFY => Modify::read(fields).map_or(Self::Write(Write::Modify), Self::Modify),
             ABANDON => Self::Abandon(ber::number(content)?),
             EXTENDED => Self::Extended {
                 oid: fields.text(EXTENDED_NAME)?,
@@ -249,6 +306,7 @@ impl Operation for Request {
                     writer.bytes(EXTENDED_VALUE, value.expose());
                 }
             }),
+            Self::Modify(modify) => writer.nested(MODIFY, |writer| modify.write(writer)),
             Self::Write(write) => writer.bytes(write.tags().0, []),
         }
     }
@@ -259,6 +317,7 @@ const SIMPLE: u8 = 0x80;
 const SASL: u8 = 0xa3;
 const UNBIND: u8 = 0x42;
 const SEARCH: u8 = 0x63;
+const MODIFY: u8 = 0x66;
 const COMPARE: u8 = 0x6e;
 const ABANDON: u8 = 0x50;
 const EXTENDED: u8 = 0x77;

@@ -52,6 +52,18 @@ fn requests_survive() {
 }
 
 #[test]
+fn a_modify_has_the_bytes_of_the_standard_and_hides_its_values() {
+    let values = vec![b"pw"[..].into()];
+    let change = Modification { operation: Modification::DELETE, attribute: "a".into(), values };
+    let modify = Message::new(1, Request::Modify(Modify { dn: "cn=a".into(), changes: vec![change] }));
+
+    let expected = b"\x30\x1d\x02\x01\x01\x66\x18\x04\x04cn=a\x30\x10\x30\x0e\x0a\x01\x01\x30\x09\x04\x01a\x31\x04\x04\x02pw";
+    assert_eq!(encoded(&modify), expected);
+    assert!(format!("{modify:?}").contains("[<secret>]"));
+    survives(modify);
+}
+
+#[test]
 fn responses_survive() {
     let result = || LdapResult::new(ResultCode::BUSY, "Try again.");
     let values = [0, 127, 128, 255, 256, 70_000].map(|length| vec![0xff; length]).to_vec();

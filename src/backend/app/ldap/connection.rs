@@ -167,6 +167,7 @@ impl Connection {
                 }
                 Err(Error(result)) => Response::Extended { result, oid: None, value: None },
             },
+            Request::Modify(_) => Response::Write(conclave_ldap::Write::Modify, read_only().0),
             Request::Write(write) => Response::Write(write, read_only().0),
         };
         self.send(id, response);
