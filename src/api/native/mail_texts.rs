@@ -84,6 +84,7 @@ const KINDS: &str = "\
 | `sign_in` | somebody asks for a code to sign in with |
 | `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages |
 | `password_demanded` | an administrator requires a new password in the console |
+| `directory_password` | a user whose password is in an LDAP directory asks for a new one |
 
 ";
 

@@ -11,7 +11,7 @@ pub(super) const TOPICS: [(&str, &[K]); 7] = [
     ]),
     ("Passwords and sign-in", &[
         K::NewPassword, K::PasswordDemanded, K::PasswordChanged, K::SignIn, K::NewSignIn, K::SignInLocked, K::IdentityAdded,
-        K::AppPasswordCreated, K::CredentialsRemoved,
+        K::AppPasswordCreated, K::CredentialsRemoved, K::DirectoryPassword,
     ]),
     ("MFA", &[
         K::FactorAdded, K::StepUpCode, K::FactorRemoved, K::FactorsReset, K::NewRecoveryCodes, K::RecoveryCodeUsed, K::CodesLocked,
@@ -29,6 +29,7 @@ pub(super) const TOPICS: [(&str, &[K]); 7] = [
 pub(super) const fn of(kind: K) -> (&'static str, &'static str) {
     match kind {
         K::NewPassword => ("Password reset", "somebody requests a password reset"),
+        K::DirectoryPassword => ("Password reset in a directory", "a user from an LDAP directory requests a password reset"),
         K::AddressRestored => ("Address restored", "a user undoes an address change, and needs a new password"),
         K::ConfirmAddress => ("Email verification", "a user enters an email address"),
         K::ConfirmSupport => ("Support address confirmation", "an administrator sets the support address"),

@@ -263,6 +263,8 @@ pub const KEY_COPIES: u32 = 9;
 pub const POSIX_ATTRIBUTES: u32 = 9;
 /// The options of LDAP providers, and which server has shown what is stored.
 pub const DOMAIN_CONTROLLERS: u32 = 9;
+/// Why a directory has denied a sign-in, leases on its entries, changes of its passwords, and the email about a forgotten one.
+pub const DIRECTORY_PASSWORDS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -83,6 +83,9 @@ pub(super) fn example(sample: &Mail, kind: TextKind) -> Result<Mail, Rejection> 
     let name = Label::parse("Phone")?;
     let content = match kind {
         TextKind::NewPassword => Content::NewPassword,
+        TextKind::DirectoryPassword => Content::Notice(Notice::DirectoryPassword(Some(
+            crate::domain::federation::ProviderId::parse("example")?,
+        ))),
         TextKind::AddressRestored => Content::AddressRestored,
         TextKind::ConfirmAddress => Content::ConfirmAddress,
         TextKind::ConfirmSupport => Content::ConfirmSupport,

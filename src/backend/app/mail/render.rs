@@ -309,7 +309,7 @@ fn write(texts: &Texts, line: &str, values: &[(&str, &str)]) -> String {
     format!("\u{200f}{}", fill(line, &values))
 }
 
-/// The URL for the button of a notice. It leads to a page that requires a sign-in.
+/// The URL for the button of a notice. It leads to a page of ours, and has no secret.
 fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> String {
     if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
@@ -334,6 +334,10 @@ fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> Str
             "{}/applications/{client}?tab=provisioning",
             issuer.endpoints.replacen("/oidc/", "/console/", 1)
         )
+    } else if let Content::Notice(Notice::DirectoryPassword(Some(provider))) = &mail.content {
+        // Emails link to no site that an account has chosen, so a page of ours shows the password URL.
+        let language = mail.language.as_ref().map_or("", Label::as_str);
+        format!("{}/password?directory={}&ui_locales={language}", issuer.endpoints, provider.as_str())
     } else if mail.content == Content::Notice(Notice::ApprovalRequested) {
         format!("{}/users?state=waiting", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) && way_back.is_some() {
@@ -396,6 +400,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
             | Notice::ApprovalGranted
             | Notice::ApprovalDenied
             | Notice::CredentialsRemoved
+            | Notice::DirectoryPassword(_)
             | Notice::UnconfirmedAddressChanged,
         )
         | Content::NewPassword

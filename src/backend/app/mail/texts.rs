@@ -147,6 +147,9 @@ const fn layout(kind: TextKind) -> [&'static str; 4] {
         K::NewPassword => ["new_password.subject", "new_password", "new_password.button", "if_not_you new_password.stays"],
         K::AddressRestored => ["new_password.subject", "address_restored", "new_password.button", "ask_administrator"],
         K::PasswordDemanded => ["new_password.subject", "password_demanded", "new_password.button", "password_demanded.expired"],
+        K::DirectoryPassword => [
+            "new_password.subject", "directory_password", "new_password.button", "if_not_you new_password.stays",
+        ],
         K::FirstPassword => [
             "first_password.subject", "first_password", "first_password.button", "password_demanded.expired invitation.ignore",
         ],
@@ -215,6 +218,13 @@ fn layout_of(content: &Content) -> [&'static str; 4] {
             StaleCause::Unfinished => "stale / stale.unfinished",
         };
         [subject, before, button, after]
+    } else if let Content::Notice(Notice::DirectoryPassword(None)) = content {
+        [
+            "new_password.subject",
+            "directory_password directory_password.help",
+            "",
+            "if_not_you new_password.stays",
+        ]
     } else {
         layout(content.text_kind())
     }

@@ -171,6 +171,8 @@ pub enum Notice {
         name: Label,
         cause: crate::directory::ldap::freshness::StaleCause,
     },
+    /// To a user who asked for a new password, which an LDAP directory holds. It names the provider if that has a password URL.
+    DirectoryPassword(Option<crate::federation::ProviderId>),
 }
 
 /// Commands about mails. New variants go at the end: the log stores variants by their number.
@@ -293,6 +295,7 @@ impl Content {
             Self::Notice(Notice::AccessActivated(..)) => TextKind::AccessActivated,
             Self::Notice(Notice::RetentionShortened { .. }) => TextKind::RetentionShortened,
             Self::Notice(Notice::DirectoryStale { .. }) => TextKind::DirectoryStale,
+            Self::Notice(Notice::DirectoryPassword(_)) => TextKind::DirectoryPassword,
             Self::Test | Self::Sample { .. } => TextKind::Test,
         }
     }
@@ -328,6 +331,7 @@ impl Content {
             ) => Kind::AccessRequest,
             Self::Notice(Notice::AccessActivated(..)) => Kind::Activation,
             Self::Notice(Notice::RetentionShortened { .. }) => Kind::Retention,
+            Self::Notice(Notice::DirectoryPassword(_)) => Kind::DirectoryPassword,
             Self::Notice(Notice::UnconfirmedAddressChanged) => Kind::UnconfirmedAddress,
             Self::Test | Self::Sample { .. } => Kind::Test,
             Self::NewPassword

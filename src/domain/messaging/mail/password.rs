@@ -11,8 +11,8 @@ use super::{
 use crate::credential::origin::{self, Chosen};
 use crate::credential::{self, Cause};
 use crate::directory::ldap;
-use crate::federation::exclusive;
-use crate::openid::email::is_claimed;
+use crate::federation::{Provider, exclusive};
+use crate::openid::email::{is_claimed, is_verified};
 use crate::user::User;
 use crate::{
     AccountId, Context, Label, PasswordHash, Read, Rejection, Reply, UserId, account, level, lockout, user,
@@ -41,9 +41,10 @@ pub(super) fn offer(
     user: UserId,
     language: Option<&Label>,
 ) -> Result<(), Rejection> {
-    if exclusive::applies_to(context.rows, context.account, user)?
-        || ldap::password_holder(context.rows, context.account, user)?.is_some()
-    {
+    if let Some(holder) = ldap::password_holder(context.rows, context.account, user)? {
+        return refer_to_directory(context, user, &holder, language);
+    }
+    if exclusive::applies_to(context.rows, context.account, user)? {
         return Ok(());
     }
     let has_one = user::find_password(context.rows, context.account, user)?.is_some();
@@ -55,6 +56,27 @@ pub(super) fn offer(
         Content::FirstPassword
     };
     queue::write_to_user(context, user, language, content)
+}
+
+/// Tells a user where to reset the password that an LDAP directory holds.
+fn refer_to_directory(
+    context: &mut Context<'_>,
+    id: UserId,
+    holder: &Provider,
+    language: Option<&Label>,
+) -> Result<(), Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    let is_told = context.level >= level::DIRECTORY_PASSWORDS
+        && holder.is_enabled
+        && exclusive::allows(rows, account, id, holder)?
+        && is_verified(rows, account, &user::existing(rows, account, id)?)?;
+    if !is_told {
+        return Ok(());
+    }
+
+    let url = ldap::options::of(rows, account, holder.uid)?.password_url;
+    let notice = Notice::DirectoryPassword(url.map(|_| holder.id.clone()));
+    queue::write_to_user(context, id, language, Content::Notice(notice))
 }
 
 /// Whether the mail that followed the restore of the user's address is still stored.

@@ -30,6 +30,8 @@ pub(super) enum Kind {
     Link(Purpose),
     /// Replies to people who want to register, and the notices that their registration awaits approval.
     Registration,
+    /// Replies to directory users who ask for a new password.
+    DirectoryPassword,
     /// Notices about a sign-in from a new address.
     NewSignIn,
     /// Notices about alerts.
@@ -68,6 +70,7 @@ impl Kind {
             Self::Link(purpose) => purpose.tag(),
             Self::UnconfirmedAddress => 0xf0,
             Self::Alert => 0xf1,
+            Self::DirectoryPassword => 0xf5,
             Self::AccessRequest => 0xf7,
             Self::AccessReview => 0xf8,
             Self::Activation => 0xf9,
@@ -114,7 +117,8 @@ pub(super) fn is_too_much(context: &Context<'_>, recipient: UserId, kind: Kind) 
         // Without this exception, strangers could prevent a user from getting a new password or a code for the rest of
         // the day.
         Kind::Link(of @ (Purpose::NewPassword | Purpose::SignIn)) if within(of.lifetime()) == 0 => false,
-        Kind::Link(_) | Kind::Registration | Kind::UnconfirmedAddress => {
+        Kind::DirectoryPassword if within(Purpose::NewPassword.lifetime()) == 0 => false,
+        Kind::Link(_) | Kind::Registration | Kind::UnconfirmedAddress | Kind::DirectoryPassword => {
             within(QUARTER) >= IN_A_QUARTER || within(DAY) >= IN_A_DAY
         }
         Kind::NewSignIn => within(DAY) >= NEW_SIGN_INS_A_DAY,

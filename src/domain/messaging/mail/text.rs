@@ -75,6 +75,8 @@ pub enum TextKind {
     AccessActivated,
     RetentionShortened,
     DirectoryStale,
+    /// A user asks for a new password, which an LDAP directory holds.
+    DirectoryPassword,
 }
 
 /// The text of a mail. Names in double braces, such as `{{site}}`, are replaced by values.
@@ -103,7 +105,7 @@ const EXTENSIONS: [&str; 26] = [
 
 impl TextKind {
     /// All kinds that can have a template, in the order of the enum.
-    pub const ALL: [Self; 38] = [
+    pub const ALL: [Self; 39] = [
         Self::NewPassword,
         Self::AddressRestored,
         Self::ConfirmAddress,
@@ -142,6 +144,7 @@ impl TextKind {
         Self::AccessNotApproved,
         Self::ReviewStarted,
         Self::ReviewReminder,
+        Self::DirectoryPassword,
     ];
 
     /// The name, the placeholder that exists only in these mails, and the placeholders that the text must contain.
@@ -173,6 +176,7 @@ impl TextKind {
             Self::UnconfirmedAddressChanged => ("unconfirmed_address_changed", None, &[]),
             Self::StepUpCode => ("step_up_code", None, &[CODE]),
             Self::PasswordDemanded => ("password_demanded", None, &[LINK]),
+            Self::DirectoryPassword => ("directory_password", None, &[LINK]),
             Self::FirstPassword => ("first_password", None, &[LINK]),
             Self::IdentityAdded => ("identity_added", Some("factor"), &[]),
             Self::AppPasswordCreated => ("app_password_created", Some("factor"), &[]),
@@ -200,6 +204,8 @@ impl TextKind {
             level::STEP_UP
         } else if matches!(self, Self::ConfirmSupport) {
             level::EMAIL_OPTIONS
+        } else if matches!(self, Self::DirectoryPassword) {
+            level::DIRECTORY_PASSWORDS
         } else if matches!(self, Self::FirstPassword) {
             level::ONBOARDING
         } else if matches!(self, Self::IdentityAdded) {

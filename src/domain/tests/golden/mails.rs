@@ -173,6 +173,7 @@ pub(super) fn notices() -> Vec<Notice> {
         Notice::AccessActivated(label(), super::access_requests::reference().group),
         Notice::RetentionShortened { due_at: at() },
         super::ldap_sources::notice(),
+        Notice::DirectoryPassword(Some(crate::federation::ProviderId::parse("corp").unwrap())),
     ]
 }
 
