@@ -9,12 +9,13 @@ use warp::http::header::{HeaderValue, WWW_AUTHENTICATE};
 use crate::clock::{LogTime, rfc3339};
 use crate::limit;
 use crate::problem::Problem;
-use conclave_backend::app::Failure;
 use conclave_backend::app::factors::{Challenge, Offer};
+use conclave_backend::app::{Failure, Renewal};
 use conclave_backend::auth::password::Password;
 use conclave_backend::auth::policy::Breach;
 use conclave_cluster::Unavailable;
 use conclave_cluster::state::AsOfError;
+use conclave_domain::federation::ProviderUrl;
 use conclave_domain::openid::assurance::Assurance;
 use conclave_domain::{Lifetime, Rejection};
 
@@ -31,17 +32,14 @@ impl From<Failure> for Problem {
                 ),
             ),
             Failure::WeakPassword(breaches) => weak_password(&breaches),
-            Failure::PasswordExpired { account } => Self::forbidden(
+            Failure::PasswordExpired { account } | Failure::DirectoryPasswordExpired(Renewal::Here(account)) => Self::forbidden(
                 "password_expired",
                 format!(
                     "The password is correct but has expired. Change it with POST /v1/accounts/{account}/password."
                 ),
             )
             .with("account", account.as_str()),
-            Failure::DirectoryPasswordExpired => Self::forbidden(
-                "directory_password_expired",
-                "The password is correct but has expired. Change it in your organization's directory.",
-            ),
+            Failure::DirectoryPasswordExpired(Renewal::Elsewhere(url)) => directory_password_expired(url.as_ref()),
             Failure::FactorNeeded(challenge) => second_factor_required(&challenge),
             Failure::WrongCode => Self::bad_request(
                 "wrong_code",
@@ -281,6 +279,17 @@ pub const PASSWORD_RULES: &str =
     "An administrator can change the password policy: `passwords` in PATCH /v1/accounts/{account}/settings.";
 
 /// Lists all breaches, also in the detail, because some surfaces show nothing else.
+fn directory_password_expired(url: Option<&ProviderUrl>) -> Problem {
+    let problem = Problem::forbidden(
+        "directory_password_expired",
+        "The password is correct but has expired. Change it in your organization's directory.",
+    );
+    match url {
+        Some(url) => problem.with("password_url", url.as_str()),
+        None => problem,
+    }
+}
+
 fn weak_password(breaches: &[Breach]) -> Problem {
     let sentences = breaches.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
     let each = |breach: &Breach| json!({"code": breach.code(), "message": breach.to_string()});

@@ -93,6 +93,7 @@ struct FailureView {
     ip_address: Option<String>,
     /// `not_allowed`, `mfa_required`, `passkey_required`, `wrong_password`, `wrong_mfa_code`, `wrong_email_code`, `locked`,
     /// `disabled`, `password_expired`, `no_password`, `not_in_directory`, `provider_required`, `provider_denied`,
+    /// `directory_locked`, `directory_lockout_prevented`, `directory_restricted`,
     /// `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended`, `denied_by_policy`, `policy_report`
     /// (allowed, but a report-only policy would deny it) or `other`. Later releases may add others.
     cause: &'static str,

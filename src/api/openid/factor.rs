@@ -8,7 +8,9 @@ use warp::http::StatusCode;
 
 use super::authorize::invalid_request_page;
 use super::factors::{codes_left, codes_page};
-use super::own_pages::resume_with_new_password;
+use super::own_pages::{
+    ExpiredPassword, directory_page, expired_password_page, faults, resume_with_new_password,
+};
 use super::pages::{SecondFactor, with_script};
 use super::pending::{PendingRequest, pending_request};
 use super::remembered::{remember, remember_box};
@@ -21,7 +23,7 @@ use super::visit::{MessagePage, Visit};
 use super::{enrolment, passkeys, phones, way_back};
 use crate::app::factors::{Challenge, Recipient};
 use crate::app::tokens::Tokens;
-use crate::app::{Failure, Request};
+use crate::app::{Failure, Renewal, Request};
 use crate::call::Call;
 use crate::domain::Rejection;
 use crate::domain::openid::session::{Factor, factors};
@@ -315,6 +317,35 @@ pub(super) async fn complete_sign_in(
     Ok(response)
 }
 
+/// The page for a password change that an LDAP directory has not made after the second factor. That ends the sign-in.
+pub(super) fn explain_failed_change(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    sign_in: PendingSignIn<'_>,
+    failure: &Failure,
+) -> Option<Answer> {
+    let PendingSignIn { login, keep_signed_in, is_change, .. } = sign_in;
+    let t = visit.texts;
+    if let Failure::WeakPassword(breaches) = failure {
+        let expired =
+            ExpiredPassword { login, keep_signed_in, in_directory: true, faults: &faults(t, breaches) };
+        Some(expired_password_page(visit, pending, expired))
+    } else if let Failure::DirectoryPasswordExpired(Renewal::Elsewhere(url)) = failure {
+        Some(directory_page(
+            visit,
+            StatusCode::UNPROCESSABLE_ENTITY,
+            t.directory_password_expired,
+            url.as_ref(),
+        ))
+    } else if is_change && matches!(failure, Failure::Unavailable(why) if why.is_outcome_unknown()) {
+        Some(begin_anew(visit, pending, sign_in, &Refusal::invalid(t.password_unknown)))
+    } else if is_change && *failure == Failure::SourceUnavailable {
+        code_refusal(visit, failure).map(|refusal| begin_anew(visit, pending, sign_in, &refusal))
+    } else {
+        None
+    }
+}
+
 /// Shows why the sign-in is refused: on the same page, or on the sign-in form if the user must type the password again.
 async fn refuse(
     visit: &Visit<'_>,
@@ -324,6 +355,10 @@ async fn refuse(
     method: FactorMethod,
     mut failure: Failure,
 ) -> Answer {
+    if let Some(page) = explain_failed_change(visit, pending, sign_in, &failure) {
+        return page;
+    }
+
     let (app, deadline) = (&visit.api.app, visit.call.context.deadline);
     let over = Failure::Rejected(Rejection::Unauthenticated);
     let is_wrong = failure == Failure::Rejected(Rejection::BadCredentials);

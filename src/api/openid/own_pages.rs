@@ -11,11 +11,13 @@ use super::sign_in::{complete_sign_in, form_fields, open_session, refusal};
 use super::texts::{Texts, fill};
 use super::visit::{MessagePage, Visit};
 use super::{rights, root, way_back};
-use crate::app::Failure;
 use crate::app::passwords::{WantedPassword, password_policy};
+use crate::app::{Failure, Renewal};
 use crate::auth::password::Password;
 use crate::auth::policy::Breach;
 use crate::call::Call;
+use crate::domain::directory::ldap;
+use crate::domain::federation::{ProviderId, ProviderUrl, provider};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::consent::{self, Consent};
 use crate::domain::policy::{FORBIDDEN_BEGINNINGS, PasswordPolicy, SPECIAL_CHARACTERS};
@@ -31,6 +33,25 @@ struct Passwords {
     current: Option<Secret<String>>,
     new: Option<Secret<String>>,
     keep: Option<String>,
+    /// Set if the password is in an LDAP directory. It only selects the hint.
+    directory: Option<String>,
+}
+
+/// The query of the link in the email to a directory user who has forgotten the password.
+#[derive(Deserialize)]
+struct DirectoryQuery {
+    directory: Option<String>,
+    ui_locales: Option<String>,
+}
+
+/// A sign-in that must change its password first.
+#[derive(Clone, Copy)]
+pub(super) struct ExpiredPassword<'e> {
+    pub(super) login: &'e str,
+    pub(super) keep_signed_in: bool,
+    pub(super) in_directory: bool,
+    /// What was wrong with the last new password.
+    pub(super) faults: &'e [String],
 }
 
 /// The address where password managers look for the page (W3C, a well-known URL for changing passwords).
@@ -41,6 +62,12 @@ pub(super) async fn password_of_root(api: &Api, call: &Call) -> Answer {
 
 pub(super) async fn show_password(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
+    if let DirectoryQuery { directory: Some(id), ui_locales } = call.query()? {
+        visit.speak(ui_locales.as_deref());
+        let url = password_url(&visit, &id)?;
+        return directory_page(&visit, StatusCode::OK, visit.texts.password_in_directory, url.as_ref());
+    }
+
     match pending_request(&mut visit, call.query()?)? {
         Ok(pending) => password_page(&visit, &pending),
         Err(invalid) => invalid_request_page(&visit, &invalid),
@@ -71,6 +98,62 @@ fn password_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
     visit.show(visit.status(), &page).map(with_script)
 }
 
+pub(super) fn expired_password_page(
+    visit: &Visit<'_>,
+    pending: &PendingRequest,
+    expired: ExpiredPassword<'_>,
+) -> Answer {
+    let ExpiredPassword { login, keep_signed_in, in_directory, faults } = expired;
+    let mut hidden = form_fields(visit, pending, keep_signed_in);
+    hidden.push(visit.once()?);
+    let hint = choose_hint(visit, in_directory, &mut hidden)?;
+
+    let page = NewPassword {
+        frame: visit.frame(None)?,
+        title: visit.texts.change_password,
+        hint,
+        hidden: &hidden,
+        login,
+        notice: Some(visit.texts.password_expired),
+        is_by_link: false,
+        error: None,
+        faults,
+    };
+    visit.show(StatusCode::UNPROCESSABLE_ENTITY, &page).map(with_script)
+}
+
+/// The account's rules do not apply in a directory. The form remembers that for its next page.
+fn choose_hint(
+    visit: &Visit<'_>,
+    in_directory: bool,
+    hidden: &mut Vec<(&'static str, String)>,
+) -> Result<String, Problem> {
+    if !in_directory {
+        return password_hint(visit);
+    }
+    hidden.push(("directory", "yes".to_owned()));
+    Ok(String::new())
+}
+
+/// Sends a user to the organization's own page for passwords.
+pub(super) fn directory_page(
+    visit: &Visit<'_>,
+    status: StatusCode,
+    text: &str,
+    url: Option<&ProviderUrl>,
+) -> Answer {
+    let t = visit.texts;
+    let on = url.map(|url| (url.as_str(), t.proceed));
+    visit.message_page(status, MessagePage { title: t.change_password, text, on })
+}
+
+fn password_url(visit: &Visit<'_>, id: &str) -> Result<Option<ProviderUrl>, Problem> {
+    let Ok(id) = ProviderId::parse(id) else { return Ok(None) };
+    let found = provider::find(&visit.view, visit.account, &id)?;
+    let Some(row) = found.filter(|row| row.value.is_enabled) else { return Ok(None) };
+    Ok(ldap::options::of(&visit.view, visit.account, row.value.uid)?.password_url)
+}
+
 /// Changes the password of a user who knows the current one, signed in or not. This ends all sessions of the user, and
 /// opens a new one in this browser.
 pub(super) async fn change_password(api: &Api, call: &Call, account: &str) -> Answer {
@@ -82,11 +165,12 @@ pub(super) async fn change_password(api: &Api, call: &Call, account: &str) -> An
     if visit.is_foreign {
         return password_page(&visit, &pending);
     }
-    let (Passwords { login, current, new, keep }, _) = call.form_with_resources()?;
+    let (Passwords { login, current, new, keep, directory }, _) = call.form_with_resources()?;
     let keep_signed_in = keep.is_some();
-    let (t, mut hidden, hint) =
-        (visit.texts, form_fields(&visit, &pending, keep_signed_in), password_hint(&visit)?);
+    let t = visit.texts;
+    let mut hidden = form_fields(&visit, &pending, keep_signed_in);
     hidden.push(visit.once()?);
+    let hint = choose_hint(&visit, directory.is_some(), &mut hidden)?;
     let login = login.unwrap_or_default();
     let again = |status, error: Option<&str>, faults: &[String]| {
         let page = NewPassword {
@@ -129,6 +213,14 @@ pub(super) async fn change_password(api: &Api, call: &Call, account: &str) -> An
         }
         Err(Failure::WeakPassword(breaches)) => {
             return again(StatusCode::UNPROCESSABLE_ENTITY, None, &faults(t, &breaches));
+        }
+        Err(Failure::DirectoryPasswordExpired(Renewal::Elsewhere(Some(url)))) => {
+            return directory_page(
+                &visit,
+                StatusCode::UNPROCESSABLE_ENTITY,
+                t.directory_password_expired,
+                Some(&url),
+            );
         }
         Err(Failure::Unavailable(why)) if why.is_outcome_unknown() => {
             return again(StatusCode::SERVICE_UNAVAILABLE, Some(t.password_unknown), &[]);
@@ -205,6 +297,8 @@ pub(super) fn faults(t: &Texts, breaches: &[Breach]) -> Vec<String> {
         Breach::Common | Breach::Known => t.too_common.to_owned(),
         Breach::ContainsName => t.contains_name.to_owned(),
         Breach::Reused(_) => t.was_used.to_owned(),
+        Breach::NotComplex => t.not_complex.to_owned(),
+        Breach::DirectoryRule => t.directory_rejects.to_owned(),
         Breach::NoUpper => t.needs_upper.to_owned(),
         Breach::NoLower => t.needs_lower.to_owned(),
         Breach::NoDigit => t.needs_digit.to_owned(),

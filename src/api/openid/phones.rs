@@ -4,7 +4,7 @@
 use serde::Deserialize;
 use warp::http::StatusCode;
 
-use super::factor::{PendingSignIn, begin_anew, brought_back, complete_sign_in};
+use super::factor::{PendingSignIn, begin_anew, brought_back, complete_sign_in, explain_failed_change};
 use super::factors::{Step, back, first_codes, in_session, refuse};
 use super::pages::OneField;
 use super::pending::PendingRequest;
@@ -120,6 +120,10 @@ pub(super) async fn enrol(
             }
         }
     };
+    if let Some(page) = explain_failed_change(&visit, &pending, sign_in, &failure) {
+        return page;
+    }
+
     let is_over = failure == Failure::Rejected(Rejection::Unauthenticated);
     let refusal = code_refusal(&visit, &failure).ok_or(failure)?;
     if is_over {

@@ -10,8 +10,8 @@ use warp::http::header::{HeaderValue, RETRY_AFTER};
 use super::authorize::invalid_request_page;
 use super::factor::{PendingSignIn, ask_factor};
 use super::factors::day;
-use super::own_pages::password_hint;
-use super::pages::{NewPassword, SignIn, with_script};
+use super::own_pages::{ExpiredPassword, directory_page, expired_password_page};
+use super::pages::{SignIn, with_script};
 use super::pending::{PendingRequest, Waiting, pending_request};
 use super::providers::notice::Notice;
 use super::providers::{ProviderOffer, by_domain, pending_link};
@@ -19,10 +19,10 @@ use super::remembered::or_on_device;
 use super::texts::fill;
 use super::visit::Visit;
 use super::{mail_sign_in, passkeys, registration};
-use crate::app::Failure;
 use crate::app::sign_in::Who;
 use crate::app::terms::Terms;
 use crate::app::tokens::Tokens;
+use crate::app::{Failure, Renewal};
 use crate::auth::password::Password;
 use crate::call::Call;
 use crate::domain::federation::Denial;
@@ -189,21 +189,20 @@ pub(super) async fn sign_in(api: &Api, call: &Call, account: &str) -> Answer {
                 PendingSignIn { flow: &challenge.flow, login: &login, keep_signed_in, is_change: false };
             return ask_factor(&visit, &pending, sign_in, &challenge).await;
         }
-        Err(Failure::PasswordExpired { .. }) => {
-            let mut hidden = form_fields(&visit, &pending, keep_signed_in);
-            hidden.push(visit.once()?);
-            let page = NewPassword {
-                frame: visit.frame(None)?,
-                title: t.change_password,
-                hint: password_hint(&visit)?,
-                hidden: &hidden,
-                login: &login,
-                notice: Some(t.password_expired),
-                is_by_link: false,
-                error: None,
-                faults: &[],
-            };
-            return visit.show(StatusCode::UNPROCESSABLE_ENTITY, &page).map(with_script);
+        Err(
+            failure @ (Failure::PasswordExpired { .. } | Failure::DirectoryPasswordExpired(Renewal::Here(_))),
+        ) => {
+            let in_directory = matches!(failure, Failure::DirectoryPasswordExpired(_));
+            let expired = ExpiredPassword { login: &login, keep_signed_in, in_directory, faults: &[] };
+            return expired_password_page(&visit, &pending, expired);
+        }
+        Err(Failure::DirectoryPasswordExpired(Renewal::Elsewhere(Some(url)))) => {
+            return directory_page(
+                &visit,
+                StatusCode::UNPROCESSABLE_ENTITY,
+                t.directory_password_expired,
+                Some(&url),
+            );
         }
         Err(Failure::Disabled) if registration::awaits_approval(&visit, &login)? => {
             let text = format!("{} {}", t.not_approved, registration::approval_hint(&visit)?);
@@ -389,7 +388,7 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         Failure::Rejected(Rejection::Invalid { field, .. }) if field == "phone" => {
             Some(Refusal::invalid(t.phone_not_allowed))
         }
-        Failure::DirectoryPasswordExpired => Some(Refusal::invalid(t.directory_password_expired)),
+        Failure::DirectoryPasswordExpired(_) => Some(Refusal::invalid(t.directory_password_expired)),
         Failure::Rejected(Rejection::ManagedElsewhere) => Some(Refusal::invalid(t.password_in_directory)),
         Failure::Disabled => refuse(StatusCode::UNPROCESSABLE_ENTITY, t.user_disabled, None),
         // The last lock for codes never ends.

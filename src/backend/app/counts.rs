@@ -154,7 +154,7 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::Password(_)
         | Failure::WeakPassword(_)
         | Failure::PasswordExpired { .. }
-        | Failure::DirectoryPasswordExpired
+        | Failure::DirectoryPasswordExpired(_)
         | Failure::Locked { .. }
         | Failure::Disabled
         | Failure::WrongCode

@@ -18,6 +18,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::admit::Tried;
+use super::ldap_source::PasswordChange;
+use super::passwords::SETTING;
 use super::sign_in::{Opening, REFUSAL};
 use super::terms::Terms;
 use super::tokens::Tokens;
@@ -89,6 +91,9 @@ pub(super) struct Flow {
     /// What an identity provider said in the first step.
     #[serde(deserialize_with = "sealed_value::appended")]
     pub(super) assertion: Option<Box<Assertion>>,
+    /// The password of the first step has expired in its LDAP directory, and this replaces it.
+    #[serde(deserialize_with = "sealed_value::appended")]
+    pub(super) ldap_change: Option<PasswordChange>,
 }
 
 /// A code that was sent by mail during a sign-in.
@@ -253,6 +258,10 @@ impl App {
         let principal = Principal::User(flow.user);
         let opening = Opening { principal, proof, terms: &flow.terms, session: Some(flow.session) };
         let tokens = self.open_named(view, account, opening, request).await?;
+        if let Some(change) = &flow.ldap_change {
+            let done = self.change_ldap_password(&tokens, change, true, &request.step(SETTING)).await?;
+            return Ok(Tokens { revision: done.revision, ..tokens });
+        }
         match &flow.new_password {
             Some(new) => self.set_awaited_password(tokens, flow.user, new.clone(), request).await,
             None => Ok(tokens),
@@ -420,6 +429,7 @@ mod tests {
             first,
             mail,
             assertion: None,
+            ldap_change: None,
         }
     }
 

@@ -11,6 +11,7 @@ use crate::auth::mint::NoRandomness;
 use crate::auth::passkey::PasskeyError;
 use crate::auth::password::PasswordError;
 use crate::auth::policy::Breach;
+use crate::domain::federation::ProviderUrl;
 use crate::domain::{AccountId, Rejection, Timestamp};
 use crate::leader::LeaderError;
 use crate::rate::Exceeded;
@@ -31,9 +32,9 @@ pub enum Failure {
     /// The password is correct, but too old to sign in with: the user must change it first.
     #[error("the password has expired")]
     PasswordExpired { account: AccountId },
-    /// The LDAP server knows the password, but wants it changed there first.
+    /// The LDAP server knows the password, but wants it changed first.
     #[error("the password has expired in the directory")]
-    DirectoryPasswordExpired,
+    DirectoryPasswordExpired(Renewal),
     /// The password is correct, but there were too many wrong ones before it. Most surfaces do not reveal this.
     #[error("temporarily locked")]
     Locked { until: Timestamp },
@@ -103,6 +104,15 @@ pub enum Failure {
     /// The token matches a federated credential, but the keys of its issuer cannot be read. The text is for the audit log only.
     #[error("the issuer of the workload's token is unavailable")]
     IssuerUnavailable(String),
+}
+
+/// Where an expired password of an LDAP directory is changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Renewal {
+    /// Like a local password of this account.
+    Here(AccountId),
+    /// With the provider's password URL, if it has one.
+    Elsewhere(Option<ProviderUrl>),
 }
 
 impl From<Rejection> for Failure {

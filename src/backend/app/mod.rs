@@ -126,7 +126,7 @@ use crate::replica::{self, Consistency};
 use crate::secret::Secret;
 
 pub use caller::Caller;
-pub use failure::Failure;
+pub use failure::{Failure, Renewal};
 pub use idempotency::Request;
 pub use keyring::KeyRing;
 pub use permit::Permit;

@@ -12,6 +12,7 @@ use conclave_cluster::state::View;
 
 use super::accounts::Person;
 use super::factors::{Challenge, Flow};
+use super::ldap_source::PasswordChange;
 use super::sign_in::Who;
 use super::terms::Terms;
 use super::tokens::Tokens;
@@ -21,6 +22,7 @@ use crate::auth::password::Password;
 use crate::auth::policy::{Breach, breaches};
 use crate::domain::level::ORDINARY_LIFE;
 use crate::domain::policy::PasswordPolicy;
+use crate::domain::session::First;
 use crate::domain::user::{User, UserChanges};
 use crate::domain::{
     AccountId, Action, Actor, Command, Email, Expectation, Label, PasswordHash, Principal, Rejection,
@@ -30,7 +32,7 @@ use crate::replica::Consistency;
 use crate::secret::Secret;
 
 /// The step of a request that sets a password after a sign-in with a second factor.
-const SETTING: u32 = 102;
+pub(super) const SETTING: u32 = 102;
 
 /// A new password, and the policy of the surface through which it came. That policy applies unless the account has its own.
 #[derive(Clone, Debug)]
@@ -125,6 +127,12 @@ impl App {
             }
             opened => opened?,
         };
+        // Only an LDAP server's password opens a session that belongs to a provider.
+        if session.session.method.via().is_some() {
+            let change = PasswordChange::new(&current, &wanted.password);
+            return self.change_ldap_password(&session, &change, false, request).await;
+        }
+
         let view = self.rows_for(request).await?;
         let caller = self.authenticate(&view, session.access.expose()).map_err(|failure| {
             // Another change of the password has ended the session in the meantime.
@@ -151,6 +159,11 @@ impl App {
     ) -> Result<Failure, Failure> {
         let (account, view) = (challenge.account, self.rows_for(request).await?);
         let flow = self.open_flow(&view, account, &challenge.flow)?.ok_or(Rejection::BadCredentials)?;
+        if flow.first == First::Ldap {
+            let ldap_change = Some(PasswordChange::new(current, &wanted.password));
+            return Ok(self.factor_needed(&view, account, &Flow { terms, ldap_change, ..flow }));
+        }
+
         let (stored, _) = stored_password(&view, account, flow.user)?;
         let (none, proven) = (UserChanges::default(), Some((current, &stored.value)));
         let new_password = self.accepted(&view, account, flow.user, wanted, &none, proven).await?;

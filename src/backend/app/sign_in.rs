@@ -20,13 +20,13 @@ use super::password_source::Migration;
 use super::system::by_system;
 use super::terms::{Terms, grant};
 use super::tokens::{Tokens, opened};
-use super::{App, Failure, Request, refresh};
+use super::{App, Failure, Renewal, Request, refresh};
 use crate::auth::hasher::{Checked, Hasher};
 use crate::auth::password::Password;
 use crate::auth::token;
 use crate::domain::directory::ldap::{self, LdapProof};
 use crate::domain::federation::{Step, provider};
-use crate::domain::level::ORDINARY_LIFE;
+use crate::domain::level::{DIRECTORY_PASSWORDS, ORDINARY_LIFE};
 use crate::domain::lockout::{RefusedSignIn, Why};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::session::{First, NewRefresh, NewSession, Proof, TokenProfile};
@@ -194,11 +194,16 @@ impl App {
             };
 
             let Some(found) = find(&view, &who)? else {
-                match self.ask_other_sources(&view, &who, &password, request).await? {
+                match self.ask_other_sources(&view, &who, &password, purpose, request).await? {
                     OtherSource::Migrated => {}
                     OtherSource::LocalLogin(local) => who = Cow::Owned(local),
-                    OtherSource::Ldap(proof) => {
-                        return self.reach_by_ldap(&who, proof, goal, purpose, request).await;
+                    // Only the directory changes a password that is still valid.
+                    OtherSource::Ldap(_) if purpose == Purpose::Change => {
+                        return Err(Rejection::ManagedElsewhere.into());
+                    }
+                    OtherSource::Ldap(proof) => return self.reach_by_ldap(&who, proof, goal, request).await,
+                    OtherSource::ExpiredLdap(proof) => {
+                        return self.reach_by_ldap(&who, proof, goal, &request.attempt(attempt)).await;
                     }
                 }
                 continue;
@@ -229,17 +234,32 @@ impl App {
         view: &View,
         who: &Who,
         password: &Password,
+        purpose: Purpose,
         request: &Request,
     ) -> Result<OtherSource, Failure> {
+        let mut renewal = Renewal::Elsewhere(None);
         let (user, why) = match self.ask_password_source(view, who, password, request).await? {
             Migration::Accepted => return Ok(OtherSource::Migrated),
             Migration::Denied(user) => (Some(user), Why::WrongPassword),
             Migration::NotAsked => {
                 let denied = match self.ask_ldap(view, who, password, request).await? {
                     Verdict::Unknown => (None, Why::Unknown),
-                    Verdict::Wrong(user) => (user, Why::WrongPassword),
                     Verdict::Disabled(user) => (Some(user), Why::Disabled),
-                    Verdict::Expired(user) => (user, Why::PasswordExpired),
+                    Verdict::Denied(user, restriction) if self.level()? >= DIRECTORY_PASSWORDS => {
+                        (user, Why::Directory(restriction))
+                    }
+                    Verdict::Wrong(user) | Verdict::Denied(user, _) => (user, Why::WrongPassword),
+                    Verdict::Expired(user, url) => {
+                        renewal = Renewal::Elsewhere(url);
+                        (user, Why::PasswordExpired)
+                    }
+                    Verdict::Changeable(proof) if purpose == Purpose::Change => {
+                        return Ok(OtherSource::ExpiredLdap(proof));
+                    }
+                    Verdict::Changeable(proof) => {
+                        renewal = Renewal::Here(who.account().ok_or(Rejection::BadCredentials)?);
+                        (Some(proof.user), Why::PasswordExpired)
+                    }
                     Verdict::Right(proof) => return Ok(OtherSource::Ldap(proof)),
                     Verdict::Local(login) => {
                         let account = who.account().ok_or(Rejection::BadCredentials)?;
@@ -257,7 +277,7 @@ impl App {
         }
         let failure = self.refuse(view, who.account(), refused, request).await;
         let is_expired = matches!(failure, Failure::PasswordExpired { .. });
-        Err(if is_expired { Failure::DirectoryPasswordExpired } else { failure })
+        Err(if is_expired { Failure::DirectoryPasswordExpired(renewal) } else { failure })
     }
 
     /// Verifies the password, and that the user may sign in with it. Returns whether its hash is outdated, or records a failed
@@ -314,18 +334,14 @@ impl App {
         goal.reach(self, view, (found.account, user), proof, request).await
     }
 
-    /// Goes on with a password that an LDAP server has accepted. It can be changed only there.
+    /// Goes on with a password that an LDAP server has accepted.
     async fn reach_by_ldap<G: Goal>(
         &self,
         who: &Who,
         proof: LdapProof,
         goal: &G,
-        purpose: Purpose,
         request: &Request,
     ) -> Result<G::Reached, Failure> {
-        if purpose == Purpose::Change {
-            return Err(Rejection::ManagedElsewhere.into());
-        }
         let user = (who.account().ok_or(Rejection::BadCredentials)?, proof.user);
         let proof = Proof::Ldap(LdapProof { wants_more: goal.wants_more(), ..proof });
         // The user may be newer than the rows with which the sign-in began.
@@ -505,6 +521,7 @@ impl App {
                 first,
                 mail,
                 assertion,
+                ldap_change: None,
             };
             return Err(self.factor_needed(&done.view, account, &flow));
         }
@@ -561,6 +578,7 @@ impl App {
                     | Why::Disabled
                     | Why::WrongKey
                     | Why::PasswordExpired
+                    | Why::Directory(_)
                     | Why::WrongMailCode(_) => Rejection::BadCredentials.into(),
                 },
             },
@@ -609,6 +627,8 @@ enum OtherSource {
     /// The login is the LDAP name of this user, who has a password here.
     LocalLogin(Who),
     Ldap(LdapProof),
+    /// Only for [`Purpose::Change`].
+    ExpiredLdap(LdapProof),
 }
 
 /// The user of a login, with the password.

@@ -32,6 +32,10 @@ pub enum Breach {
     /// The password is one of the user's last passwords; the value is the number of passwords that are compared. This
     /// check needs their hashes, so [`breaches`] never returns it.
     Reused(u8),
+    /// The complexity rule of Active Directory.
+    NotComplex,
+    /// An LDAP directory has rejected the password, and does not say why.
+    DirectoryRule,
 }
 
 /// Returns every rule of `policy` that `password` violates, in the order of [`Breach`].
@@ -77,6 +81,8 @@ impl Breach {
             Self::KeyboardRow => "keyboard_row",
             Self::Known => "breached",
             Self::Reused(_) => "reused",
+            Self::NotComplex => "not_complex",
+            Self::DirectoryRule => "directory_rule",
         }
     }
 }
@@ -101,6 +107,12 @@ impl fmt::Display for Breach {
                 f.write_str("The password must not contain a keyboard row, in either direction.")
             }
             Self::Known => f.write_str("This password is known from a data breach."),
+            Self::NotComplex => f.write_str(
+                "The password must contain three of these: uppercase letters, lowercase letters, digits, symbols.",
+            ),
+            Self::DirectoryRule => {
+                f.write_str("The directory does not allow this password. It may have been used before.")
+            }
             Self::Reused(1) => f.write_str("The new password must differ from the current one."),
             Self::Reused(last) => write!(f, "The new password must differ from the last {last}."),
         }

@@ -21,6 +21,7 @@ use core::net::Ipv6Addr;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::directory::ldap::Restriction;
 use crate::mail::outbox::{self, Notice};
 use crate::mail::{self, ItemId};
 use crate::rows::tables;
@@ -111,6 +112,8 @@ pub enum Why {
     PasswordExpired,
     /// The code does not match the one in this mail.
     WrongMailCode(ItemId),
+    /// An LDAP directory keeps the user out, whatever the password was.
+    Directory(Restriction),
 }
 
 impl RefusedSignIn {
@@ -131,6 +134,7 @@ impl Why {
             | Self::BadRefreshToken
             | Self::PasswordExpired => level::FIRST,
             Self::WrongMailCode(_) => level::MAILS,
+            Self::Directory(_) => level::DIRECTORY_PASSWORDS,
         }
     }
 
@@ -144,6 +148,7 @@ impl Why {
             Self::BadRefreshToken => "bad refresh token",
             Self::PasswordExpired => "password expired",
             Self::WrongMailCode(_) => "wrong code from a mail",
+            Self::Directory(restriction) => restriction.text(),
         }
     }
 }
@@ -226,7 +231,7 @@ pub(crate) fn refuse(context: &mut Context<'_>, refused: &RefusedSignIn) -> Resu
             mail::sign_in::refuse_code(context, user, link)?;
             return Ok(Reply::SignInRefused { locked_until: None });
         }
-        Why::Unknown | Why::WrongKey | Why::BadRefreshToken => {
+        Why::Unknown | Why::WrongKey | Why::BadRefreshToken | Why::Directory(_) => {
             return Ok(Reply::SignInRefused { locked_until: None });
         }
     }

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Toto heslo používá příliš mnoho lidí. Zvolte jiné.",
     contains_name: "Nepoužívejte v hesle své jméno ani e-mailovou adresu.",
     was_used: "Toto heslo jste už dříve použili. Zvolte jiné.",
+    not_complex: "Použijte alespoň tři z těchto skupin: velká písmena, malá písmena, číslice, symboly.",
+    directory_rejects: "Vaše organizace toto heslo nepovoluje. Zvolte takové, které jste ještě nepoužili.",
     needs_upper: "Použijte velké písmeno.",
     needs_lower: "Použijte malé písmeno.",
     needs_digit: "Použijte číslici.",

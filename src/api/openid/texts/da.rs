@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Adgangskoden er for almindelig. Vælg en anden.",
     contains_name: "Brug ikke dit navn eller din mailadresse.",
     was_used: "Du har brugt denne adgangskode før. Vælg en anden.",
+    not_complex: "Brug mindst tre af disse: store bogstaver, små bogstaver, tal, symboler.",
+    directory_rejects: "Din organisation tillader ikke denne adgangskode. Vælg en, du ikke har brugt før.",
     needs_upper: "Brug et stort bogstav.",
     needs_lower: "Brug et lille bogstav.",
     needs_digit: "Brug et tal.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Dieses Passwort wird zu häufig verwendet. Wählen Sie ein anderes.",
     contains_name: "Verwenden Sie weder Ihren Namen noch Ihre E-Mail-Adresse.",
     was_used: "Sie haben dieses Passwort schon einmal verwendet. Wählen Sie ein anderes.",
+    not_complex: "Verwenden Sie mindestens drei dieser Arten: Großbuchstaben, Kleinbuchstaben, Ziffern, Sonderzeichen.",
+    directory_rejects: "Ihre Organisation lässt dieses Passwort nicht zu. Wählen Sie eines, das Sie noch nicht verwendet haben.",
     needs_upper: "Verwenden Sie einen Großbuchstaben.",
     needs_lower: "Verwenden Sie einen Kleinbuchstaben.",
     needs_digit: "Verwenden Sie eine Ziffer.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Too many people use this password. Choose another one.",
     contains_name: "The password must not contain your name or email address.",
     was_used: "You have used this password before. Choose another one.",
+    not_complex: "Use at least three of these: uppercase letters, lowercase letters, digits, symbols.",
+    directory_rejects: "Your organization does not allow this password. Choose one that you have not used before.",
     needs_upper: "Include an uppercase letter.",
     needs_lower: "Include a lowercase letter.",
     needs_digit: "Include a digit.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Esta contraseña es demasiado común. Elige otra.",
     contains_name: "No incluyas tu nombre ni tu dirección de correo.",
     was_used: "Ya has usado esta contraseña antes. Elige otra.",
+    not_complex: "Usa al menos tres de estos tipos: mayúsculas, minúsculas, números, símbolos.",
+    directory_rejects: "Tu organización no permite esta contraseña. Elige una que no hayas usado antes.",
     needs_upper: "Incluye una letra mayúscula.",
     needs_lower: "Incluye una letra minúscula.",
     needs_digit: "Incluye un número.",

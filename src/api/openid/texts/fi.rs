@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Salasana on liian yleinen. Valitse toinen.",
     contains_name: "Älä käytä nimeäsi tai sähköpostiosoitettasi.",
     was_used: "Olet käyttänyt tätä salasanaa aiemmin. Valitse toinen.",
+    not_complex: "Käytä vähintään kolmea näistä: isot kirjaimet, pienet kirjaimet, numerot, erikoismerkit.",
+    directory_rejects: "Organisaatiosi ei salli tätä salasanaa. Valitse salasana, jota et ole käyttänyt aiemmin.",
     needs_upper: "Käytä isoa kirjainta.",
     needs_lower: "Käytä pientä kirjainta.",
     needs_digit: "Käytä numeroa.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Ce mot de passe est trop courant. Choisissez-en un autre.",
     contains_name: "N’utilisez ni votre nom ni votre adresse e-mail.",
     was_used: "Vous avez déjà utilisé ce mot de passe. Choisissez-en un autre.",
+    not_complex: "Utilisez au moins trois de ces types\u{a0}: majuscules, minuscules, chiffres, symboles.",
+    directory_rejects: "Votre organisation n’autorise pas ce mot de passe. Choisissez-en un que vous n’avez jamais utilisé.",
     needs_upper: "Incluez une lettre majuscule.",
     needs_lower: "Incluez une lettre minuscule.",
     needs_digit: "Incluez un chiffre.",

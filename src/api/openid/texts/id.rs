@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Kata sandi ini terlalu umum. Pilih yang lain.",
     contains_name: "Jangan gunakan nama atau alamat email Anda.",
     was_used: "Anda pernah menggunakan kata sandi ini. Pilih yang lain.",
+    not_complex: "Gunakan setidaknya tiga dari jenis ini: huruf besar, huruf kecil, angka, simbol.",
+    directory_rejects: "Organisasi Anda tidak mengizinkan kata sandi ini. Pilih yang belum pernah Anda gunakan.",
     needs_upper: "Sertakan huruf besar.",
     needs_lower: "Sertakan huruf kecil.",
     needs_digit: "Sertakan angka.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Questa password è troppo comune. Scegline un’altra.",
     contains_name: "Non usare il tuo nome o il tuo indirizzo email.",
     was_used: "Hai già usato questa password. Scegline un’altra.",
+    not_complex: "Usa almeno tre di questi tipi: lettere maiuscole, lettere minuscole, cifre, simboli.",
+    directory_rejects: "La tua organizzazione non consente questa password. Scegline una che non hai mai usato.",
     needs_upper: "Includi una lettera maiuscola.",
     needs_lower: "Includi una lettera minuscola.",
     needs_digit: "Includi un numero.",

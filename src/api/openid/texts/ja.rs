@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "よく使われているパスワードです。別のパスワードを設定してください。",
     contains_name: "名前やメールアドレスを含めないでください。",
     was_used: "以前に使用したパスワードです。別のパスワードを設定してください。",
+    not_complex: "大文字、小文字、数字、記号のうち 3 種類以上を使用してください。",
+    directory_rejects: "このパスワードは組織で許可されていません。以前に使用していないパスワードを設定してください。",
     needs_upper: "大文字を含めてください。",
     needs_lower: "小文字を含めてください。",
     needs_digit: "数字を含めてください。",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "너무 흔한 비밀번호입니다. 다른 비밀번호를 사용하세요.",
     contains_name: "이름이나 이메일 주소는 포함할 수 없습니다.",
     was_used: "이전에 사용한 비밀번호입니다. 다른 비밀번호를 사용하세요.",
+    not_complex: "대문자, 소문자, 숫자, 기호 중 세 가지 이상을 사용하세요.",
+    directory_rejects: "조직에서 허용하지 않는 비밀번호입니다. 이전에 사용하지 않은 비밀번호를 설정하세요.",
     needs_upper: "대문자를 포함하세요.",
     needs_lower: "소문자를 포함하세요.",
     needs_digit: "숫자를 포함하세요.",

@@ -76,6 +76,8 @@ pub struct Texts {
     pub(crate) too_common: &'static str,
     pub(crate) contains_name: &'static str,
     pub(crate) was_used: &'static str,
+    pub(crate) not_complex: &'static str,
+    pub(crate) directory_rejects: &'static str,
     pub(crate) needs_upper: &'static str,
     pub(crate) needs_lower: &'static str,
     pub(crate) needs_digit: &'static str,

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Passordet er for vanlig. Velg et annet.",
     contains_name: "Ikke bruk navnet ditt eller e-postadressen din.",
     was_used: "Du har brukt dette passordet før. Velg et annet.",
+    not_complex: "Bruk minst tre av disse: store bokstaver, små bokstaver, tall, symboler.",
+    directory_rejects: "Organisasjonen din tillater ikke dette passordet. Velg et du ikke har brukt før.",
     needs_upper: "Bruk en stor bokstav.",
     needs_lower: "Bruk en liten bokstav.",
     needs_digit: "Bruk et tall.",

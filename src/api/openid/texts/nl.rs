@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Dit wachtwoord wordt te vaak gebruikt. Kies een ander wachtwoord.",
     contains_name: "Gebruik je naam of e-mailadres niet.",
     was_used: "Je hebt dit wachtwoord al eens gebruikt. Kies een ander wachtwoord.",
+    not_complex: "Gebruik minstens drie van deze soorten: hoofdletters, kleine letters, cijfers, symbolen.",
+    directory_rejects: "Je organisatie staat dit wachtwoord niet toe. Kies er een dat je niet eerder hebt gebruikt.",
     needs_upper: "Gebruik een hoofdletter.",
     needs_lower: "Gebruik een kleine letter.",
     needs_digit: "Gebruik een cijfer.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Zbyt wiele osób używa tego hasła. Wybierz inne.",
     contains_name: "Nie używaj w haśle swojego imienia, nazwiska ani adresu e-mail.",
     was_used: "To hasło było już przez Ciebie używane. Wybierz inne.",
+    not_complex: "Użyj co najmniej trzech z tych grup: wielkie litery, małe litery, cyfry, symbole.",
+    directory_rejects: "Twoja organizacja nie zezwala na to hasło. Wybierz takie, które nie było wcześniej używane.",
     needs_upper: "Użyj wielkiej litery.",
     needs_lower: "Użyj małej litery.",
     needs_digit: "Użyj cyfry.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Esta senha é muito comum. Escolha outra.",
     contains_name: "Não inclua seu nome nem seu endereço de e-mail.",
     was_used: "Você já usou esta senha antes. Escolha outra.",
+    not_complex: "Use pelo menos três destes tipos: letras maiúsculas, letras minúsculas, números, símbolos.",
+    directory_rejects: "Sua organização não permite essa senha. Escolha uma que você nunca usou.",
     needs_upper: "Inclua uma letra maiúscula.",
     needs_lower: "Inclua uma letra minúscula.",
     needs_digit: "Inclua um número.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Această parolă este prea des folosită. Alegeți alta.",
     contains_name: "Nu folosiți numele sau adresa dvs. de e-mail.",
     was_used: "Ați mai folosit această parolă. Alegeți alta.",
+    not_complex: "Folosiți cel puțin trei dintre acestea: litere mari, litere mici, cifre, simboluri.",
+    directory_rejects: "Organizația nu permite această parolă. Alegeți una pe care nu ați mai folosit-o.",
     needs_upper: "Includeți o literă mare.",
     needs_lower: "Includeți o literă mică.",
     needs_digit: "Includeți o cifră.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Lösenordet är för vanligt. Välj ett annat.",
     contains_name: "Använd inte ditt namn eller din e-postadress.",
     was_used: "Du har redan använt det här lösenordet. Välj ett annat.",
+    not_complex: "Använd minst tre av dessa: stora bokstäver, små bokstäver, siffror, symboler.",
+    directory_rejects: "Din organisation tillåter inte det här lösenordet. Välj ett som du inte har använt tidigare.",
     needs_upper: "Använd en stor bokstav.",
     needs_lower: "Använd en liten bokstav.",
     needs_digit: "Använd en siffra.",

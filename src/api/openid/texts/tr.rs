@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Bu parolayı çok fazla kişi kullanıyor. Başka bir parola seçin.",
     contains_name: "Parolada adınızı veya e-posta adresinizi kullanmayın.",
     was_used: "Bu parolayı daha önce kullandınız. Başka bir parola seçin.",
+    not_complex: "Şunlardan en az üçünü kullanın: büyük harf, küçük harf, rakam, simge.",
+    directory_rejects: "Kuruluşunuz bu parolaya izin vermiyor. Daha önce kullanmadığınız bir parola seçin.",
     needs_upper: "Bir büyük harf kullanın.",
     needs_lower: "Bir küçük harf kullanın.",
     needs_digit: "Bir rakam kullanın.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "Mật khẩu này quá phổ biến. Hãy chọn mật khẩu khác.",
     contains_name: "Đừng dùng tên hoặc địa chỉ email của bạn.",
     was_used: "Bạn đã từng dùng mật khẩu này. Hãy chọn mật khẩu khác.",
+    not_complex: "Hãy dùng ít nhất ba loại sau: chữ hoa, chữ thường, chữ số, ký hiệu.",
+    directory_rejects: "Tổ chức của bạn không cho phép mật khẩu này. Hãy chọn mật khẩu bạn chưa từng dùng.",
     needs_upper: "Hãy dùng một chữ hoa.",
     needs_lower: "Hãy dùng một chữ thường.",
     needs_digit: "Hãy dùng một chữ số.",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "此密码过于常见。请换一个密码。",
     contains_name: "密码中请勿包含您的姓名或电子邮件地址。",
     was_used: "您以前用过此密码。请换一个密码。",
+    not_complex: "请至少使用以下三类字符：大写字母、小写字母、数字、符号。",
+    directory_rejects: "您的组织不允许使用此密码。请设置一个未曾使用过的密码。",
     needs_upper: "请包含大写字母。",
     needs_lower: "请包含小写字母。",
     needs_digit: "请包含数字。",

@@ -42,6 +42,8 @@ pub(super) const TEXTS: Texts = Texts {
     too_common: "這個密碼太常見。請改用其他密碼。",
     contains_name: "密碼中請勿包含您的姓名或電子郵件地址。",
     was_used: "您曾用過這個密碼。請改用其他密碼。",
+    not_complex: "請至少使用以下三類字元：大寫字母、小寫字母、數字、符號。",
+    directory_rejects: "您的組織不允許使用此密碼。請設定一個未曾使用過的密碼。",
     needs_upper: "請包含大寫字母。",
     needs_lower: "請包含小寫字母。",
     needs_digit: "請包含數字。",

@@ -259,7 +259,7 @@ fn origin_of(peer: IpAddr) -> Origin {
 fn reason_of(failure: Failure) -> Result<&'static str, Failure> {
     if let Failure::Locked { .. } = failure {
         Ok(detail::LOCKED)
-    } else if let Failure::PasswordExpired { .. } | Failure::DirectoryPasswordExpired = failure {
+    } else if let Failure::PasswordExpired { .. } | Failure::DirectoryPasswordExpired(_) = failure {
         Ok(Why::PasswordExpired.text())
     } else if let Failure::Disabled = failure {
         Ok(detail::DISABLED)

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use conclave_ldap::{
-    Compare, Entry, Filter, LdapResult, Message, Page, Request, Response, ResultCode, Scope, Search,
+    Compare, Entry, Filter, LdapResult, Message, Modify, Page, Request, Response, ResultCode, Scope, Search,
     estimate_decoded_bytes, message_length,
 };
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -26,6 +26,7 @@ pub(super) struct Connection {
     received: BytesMut,
     received_bytes: usize,
     last_id: u32,
+    pub(super) is_encrypted: bool,
     pub(super) limits: Limits,
     /// For `received`, and for the last message.
     message_memory: Reservation,
@@ -89,6 +90,7 @@ impl Connection {
             received: BytesMut::new(),
             received_bytes: 0,
             last_id: 0,
+            is_encrypted: false,
             limits,
             message_memory: outbound.memory.open(account),
             kept_memory: outbound.memory.open(account),
@@ -106,7 +108,7 @@ impl Connection {
             outbound.ldap_tls(authorities)?.connect(name, stream).await
         };
         let tls = within(limits.deadline, handshake).await.map_err(|error| handshake_fault(&error))?;
-        Ok(Self { stream: Box::new(tls), ..plain })
+        Ok(Self { stream: Box::new(tls), is_encrypted: true, ..plain })
     }
 
     /// Counts all further responses against the memory for syncs. Call this before the first search.
@@ -126,6 +128,15 @@ impl Connection {
             }
         };
         exchange.await.map_err(|error| Step::Bind.fault(error))
+    }
+
+    pub(super) async fn modify(&mut self, modify: Modify) -> io::Result<LdapResult> {
+        self.send(Request::Modify(modify), None).await?;
+        if let Response::Write(_, result) = self.receive().await?.operation {
+            Ok(result)
+        } else {
+            Err(unexpected())
+        }
     }
 
     /// Returns only the result code.
@@ -405,6 +416,7 @@ mod tests {
             received: BytesMut::new(),
             received_bytes: 0,
             last_id: 0,
+is_encrypted: false,
             limits: Limits::new(Instant::now() + MAX_SILENCE, usize::MAX),
             message_memory: memory.open(AccountId::DEFAULT),
             kept_memory: memory.open(AccountId::DEFAULT),

@@ -18,6 +18,7 @@ mod mapped;
 mod password;
 mod poll;
 mod replication;
+mod password_policy;
 mod server;
 mod service_account;
 mod sign_in;
@@ -30,7 +31,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use arc_swap::ArcSwapOption;
 pub use certificates::{parse_certificates, to_pem};
-pub(super) use sign_in::Verdict;
+pub(super) use sign_in::{PasswordChange, Verdict};
 
 use super::Failure;
 use super::slots::Slots;
@@ -42,6 +43,7 @@ pub(super) struct Memory {
     providers: Mutex<BTreeMap<ProviderUid, Arc<ProviderMemory>>>,
     /// The sign-ins and tests that wait for a server.
     slots: Slots<64>,
+    entry_locks: password::EntryLocks,
 }
 
 #[derive(Default)]

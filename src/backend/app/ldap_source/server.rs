@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use conclave_ldap::{Compare, Entry, Filter, ResultCode, Scope, Search};
+use conclave_ldap::{Compare, Entry, Filter, LdapResult, Modify, ResultCode, Scope, Search};
 use tokio::time::Instant;
 
 use super::connection::{Connection, Limits, Visit};
@@ -176,6 +176,15 @@ impl<'s> Server<'s> {
 
     pub(super) async fn search(&mut self, search: Search, visit: &mut Visit<'_>) -> Result<(), Fault> {
         self.connection.search(search, visit).await.map_err(|fault| self.failed(&fault))
+    }
+
+    /// After an error, the change may have been made.
+    pub(super) async fn modify(&mut self, modify: Modify) -> std::io::Result<LdapResult> {
+        self.connection.modify(modify).await
+    }
+
+    pub(super) const fn is_encrypted(&self) -> bool {
+        self.connection.is_encrypted
     }
 
     /// Returns the memory for the entries that were read.

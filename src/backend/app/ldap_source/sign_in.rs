@@ -4,7 +4,9 @@
 
 mod groups;
 mod login;
+mod lockout;
 mod password;
+mod password_change;
 
 use std::time::Duration;
 
@@ -12,6 +14,7 @@ use conclave_cluster::state::View;
 
 use self::login::{Lookup, MAX_MATCHES, Route, with_login};
 pub(in crate::app) use self::password::Verdict;
+pub(in crate::app) use self::password_change::PasswordChange;
 use super::absence::{AbsenceCheck, Reading};
 use super::connection::Limits;
 use super::entries::{Person, Unusable, with_subject};

@@ -1,18 +1,20 @@
 //! Turns the detail of an audit record into a stable code and a sentence.
 
 use crate::domain::access_policy::report::{PolicyDetail, REPORTED};
+use crate::domain::directory::ldap::Restriction;
 use crate::domain::lockout::Why;
 use crate::domain::sign_in::failures::WRONG_CODE;
 
 /// The details that nodes record. Those of commands are in [`Why`].
 pub(in crate::app) mod detail {
+    use crate::domain::directory::ldap::Restriction;
     use crate::domain::lockout::Why;
 
     pub(in crate::app) const NOT_ADMITTED: &str = "not admitted";
     pub(in crate::app) const DISABLED: &str = Why::Disabled.text();
     pub(in crate::app) const LOCKED: &str = "locked";
     pub(in crate::app) const NO_PASSWORD: &str = "no password";
-    pub(in crate::app) const NOT_IN_DIRECTORY: &str = "not found in the directory";
+    pub(in crate::app) const NOT_IN_DIRECTORY: &str = Restriction::NotFound.text();
     pub(in crate::app) const NEEDS_PROVIDER: &str = "requires an identity provider";
     pub(in crate::app) const BAD_APP_PASSWORD: &str = "wrong or expired app password";
     pub(in crate::app) const NEEDS_APP_PASSWORD: &str = "requires an app password";
@@ -29,7 +31,7 @@ pub(in crate::app) mod detail {
 
 /// The detail, the code and the sentence, in which `{}` is the application.
 #[rustfmt::skip]
-const CAUSES: [(&str, &str, &str); 16] = [
+const CAUSES: [(&str, &str, &str); 26] = [
     (detail::NOT_ADMITTED, "not_allowed", "Not in any group or role that {} allows."),
     ("requires aal2", "mfa_required", "MFA is required for {}, and the user has not used it."),
     ("requires phr", "passkey_required", "A passkey is required for {}, and the user has not used one."),
@@ -40,6 +42,17 @@ const CAUSES: [(&str, &str, &str); 16] = [
     (detail::LOCKED, "locked", "Locked out after too many wrong passwords."),
     (detail::NO_PASSWORD, "no_password", "A password was entered, but the user has none."),
     (detail::NOT_IN_DIRECTORY, "not_in_directory", "The LDAP directory that checks the password did not find the user."),
+    (Restriction::Locked.text(), "directory_locked", "Locked out in the directory. Unlock the user there: the password may be right."),
+    (Restriction::NearLockout.text(), "directory_lockout_prevented",
+        "The password was not checked, because another wrong one would lock the user out of the directory. Wait, or unlock the user there."),
+    (Restriction::Disabled.text(), "disabled", "The user is disabled in the directory."),
+    (Restriction::AccountExpired.text(), "disabled", "The user's account has expired in the directory."),
+    (Restriction::LogonHours.text(), "directory_restricted", "The directory's logon hours do not allow a sign-in at this time."),
+    (Restriction::Workstation.text(), "directory_restricted", "The directory restricts the user to certain workstations. Add the domain controllers."),
+    (Restriction::Protected.text(), "directory_restricted", "The directory allows this user no LDAP bind, as for members of Protected Users."),
+    (Restriction::LogonRight.text(), "directory_restricted", "The user lacks the right to access the domain controller from the network."),
+    (Restriction::TooManyGroups.text(), "directory_restricted", "The user is in too many groups for a Windows logon."),
+    (Restriction::Other.text(), "directory_restricted", "The directory denied the sign-in. The entry may be locked, or have no password."),
     (detail::NEEDS_PROVIDER, "provider_required", "A password was entered, but the user must sign in at an identity provider."),
     (detail::BAD_APP_PASSWORD, "wrong_app_password", "The app password is wrong, revoked or paused."),
     (detail::NEEDS_APP_PASSWORD, "app_password_required", "An app password is required for {}."),
@@ -108,6 +121,13 @@ mod tests {
             ("of a newer release", "other"),
         ] {
             assert_eq!(of("session.refuse", detail, "Vault").0, code, "{detail}");
+        }
+    }
+
+    #[test]
+    fn every_restriction_of_a_directory_has_a_cause() {
+        for restriction in Restriction::ALL {
+            assert_ne!(of("session.refuse", restriction.text(), "").0, "other", "{restriction:?}");
         }
     }
 

@@ -89,7 +89,8 @@ fn note_rejection(context: &mut Context<'_>, refused: &RefusedSignIn) -> Result<
     let Some(address) = watched_address(context, context.origin) else { return Ok(()) };
 
     match refused.why {
-        Why::WrongPassword | Why::Unknown => {
+        // Guesses at a locked entry are still guesses.
+        Why::WrongPassword | Why::Unknown | Why::Directory(_) => {
             let login = refused.user.map_or(LoginMark::of_unknown(refused.login), LoginMark::of_user);
             spraying::count(context, address, login, AttemptOutcome::Failed)?;
         }

@@ -38,6 +38,7 @@ use crate::directory::ldap::bind_failure::BindFailure;
 use crate::directory::ldap::details::DirectoryEndDate;
 use crate::directory::ldap::replica::Evidence;
 use crate::directory::ldap::freshness::FreshnessRow;
+use crate::directory::ldap::password::BindLeases;
 use crate::directory::ldap::sync::{Losses, SyncRun};
 use crate::directory::leavers::Leaver;
 use crate::directory::users::ManagedUser;
@@ -62,7 +63,7 @@ use crate::level::{
     ACCESS_POLICIES, ACCESS_REQUESTS, ACCESS_REVIEWS, ADDRESS_RULES, ADDRESSES, ALERTS, ATTRIBUTES,
     AUDIT_CHANGES, BINDINGS, CLAIMED_GRANTS, CLIENT_OPTIONS, CLIENT_PROFILES, CLIENT_SESSIONS, CONFIGURATION,
     CONSOLE, CONTACT_URLS, CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, DIRECTORY_IMPORTS,
-    DOMAIN_CONTROLLERS, EARLIER_DEFAULTS, EMAIL_OPTIONS, END_DATES, EVIDENCE, FACTORS, FEDERATION, FIRST,
+DIRECTORY_PASSWORDS,     DOMAIN_CONTROLLERS, EARLIER_DEFAULTS, EMAIL_OPTIONS, END_DATES, EVIDENCE, FACTORS, FEDERATION, FIRST,
     GROUPS, GUARDS, HIDDEN_PROVIDERS, HISTORY, HOSTED_FLOWS, IMPORT_DETAILS, IMPORT_REVOCATIONS,
     IMPORTED_END_DATES, IMPORTED_NAME_IDS, IMPORTS, INDEPENDENCE, INVITATION_END_DATES, INVITATION_PROFILES,
     KEPT_END_DATES, KEYCLOAK_MAPPERS, LARGE_LOGOS, LASTING_USES, LDAP, LDAP_SOURCES, MAILS, OFFBOARDING,
@@ -334,6 +335,8 @@ tables! {
     LDAP_SYNC: SyncRun = 0xf0, since LDAP_SOURCES, restore OnlyCurrent, times dropped;
     /// By user id: the greatest version of the password that the LDAP server has reported.
     LDAP_PASSWORD_VERSION: u64 = 0xf1, since LDAP_SOURCES, restore KeepCurrent, times none;
+    /// By provider UID: the entries at which a node is trying a password.
+    LDAP_BIND_LEASES: BindLeases = 0x11b, since DIRECTORY_PASSWORDS, restore OnlyCurrent, times dropped;
     /// By provider UID: only if they are not the defaults.
     LDAP_OPTIONS: LdapOptions = 0x10e, since DOMAIN_CONTROLLERS, restore KeepCurrent, times none;
     /// By provider UID. It belongs to the report in `LDAP_SYNC`.

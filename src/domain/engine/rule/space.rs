@@ -324,11 +324,12 @@ impl LdapCommand {
 impl LdapSourceCommand {
     fn frees_space(&self) -> bool {
         match self {
-            // Only a sync finds the leavers.
+            // Only a sync finds the leavers. Sign-ins need the leases, and a new password revokes sessions.
             Self::ScheduleSync { .. }
-            | Self::FinishSync { .. }
-            | Self::FinishSyncWithLosses { .. }
-            | Self::RecordBind { .. } => true,
+            | Self::FinishSync { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. }
+            | Self::AcquireBindLease { .. }
+            | Self::ReleaseBindLease { .. }
+            | Self::RecordPasswordChange { .. } => true,
             Self::RequestSync { is_dry_run, .. } => !is_dry_run,
             Self::Store { changes, .. } | Self::StoreFrom { changes, .. } => {
                 changes.iter().all(Change::frees_space)

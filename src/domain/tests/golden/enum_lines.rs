@@ -91,6 +91,7 @@ pub(super) fn lines() -> String {
     variants_of("RestoreCommand", &sample::restore_commands(), &mut text);
     variants_of("SetupCommand", &setup::commands(), &mut text);
     variants_of("Why", &sample::reasons(), &mut text);
+    variants_of("Restriction", &crate::directory::ldap::Restriction::ALL, &mut text);
     one("Command", &sample::command(), &mut text);
     one("Verdict/Ok", &Ok::<_, Rejection>(sample::replies().remove(0)), &mut text);
     one("Verdict/Err", &Err::<crate::Reply, _>(Rejection::Unauthenticated), &mut text);

@@ -55,6 +55,15 @@ pub(super) fn commands() -> Vec<LdapSourceCommand> {
             rejection: Some("text".to_owned()),
         },
         LdapSourceCommand::ReportStale { provider: reference() },
+        LdapSourceCommand::AcquireBindLease {
+            provider: reference(),
+            subject: ExternalName::parse("id", "7").unwrap(),
+        },
+        LdapSourceCommand::ReleaseBindLease {
+            provider: reference(),
+            subject: ExternalName::parse("id", "7").unwrap(),
+        },
+        LdapSourceCommand::RecordPasswordChange { provider: reference(), user: user(), version: 300 },
     ]
 }
 
@@ -161,6 +170,10 @@ pub(super) fn freshness() -> FreshnessRow {
 
 pub(super) fn notice() -> Notice {
     Notice::DirectoryStale { provider: reference().id, name: label(), cause: StaleCause::Held }
+}
+
+pub(super) fn bind_leases() -> crate::directory::ldap::password::BindLeases {
+    [("7".to_owned(), at())].into()
 }
 
 pub(super) fn proof() -> LdapProof {

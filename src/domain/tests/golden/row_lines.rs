@@ -225,6 +225,7 @@ pub(super) fn lines(text: &mut String) {
         LDAP_EVIDENCE(b"id") = ldap_sources::evidence();
         LDAP_BIND_FAILURE(b"id") = ldap_sources::bind_failure();
         LDAP_END_DATE(b"id") = ldap_sources::end_date();
+        LDAP_BIND_LEASES(b"id") = ldap_sources::bind_leases();
         PROVIDER(b"id") = federation::provider();
         PROVIDER_STATE(b"id") = federation::state();
         PROVIDER_SWEEP(b"id") = federation::sweep();

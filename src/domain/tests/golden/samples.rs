@@ -537,5 +537,6 @@ pub(super) fn reasons() -> Vec<Why> {
         Why::BadRefreshToken,
         Why::PasswordExpired,
         Why::WrongMailCode(super::mails::serial()),
+        Why::Directory(crate::directory::ldap::Restriction::NearLockout),
     ]
 }

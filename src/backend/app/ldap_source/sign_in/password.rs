@@ -4,9 +4,10 @@ use super::{SignIn, has_own_password};
 use crate::app::ldap_source::Error;
 use crate::app::ldap_source::entries::Person;
 use crate::app::ldap_source::password::Bound;
-use crate::app::{Failure, Request};
+use crate::app::{Failure, Renewal, Request};
 use crate::auth::password::Password;
-use crate::domain::directory::ldap::{self, LdapProof, LdapSourceCommand, Skip};
+use crate::domain::directory::ldap::{self, LdapProof, LdapSourceCommand, Restriction, Skip};
+use crate::domain::federation::ProviderUrl;
 use crate::domain::{Action, PasswordHash, UserId, lockout, user};
 
 /// What the LDAP providers of an account say about a login and a password.
@@ -16,7 +17,11 @@ pub(in crate::app) enum Verdict {
     Wrong(Option<UserId>),
     Disabled(UserId),
     /// The password is right, but must be changed in the directory first.
-    Expired(Option<UserId>),
+    Expired(Option<UserId>, Option<ProviderUrl>),
+    /// The same, and it can be changed here. The proof is good for nothing else.
+    Changeable(LdapProof),
+    /// The directory keeps the user out, whatever the password was.
+    Denied(Option<UserId>, Restriction),
     Right(LdapProof),
     /// The entry's user has a password here, which decides. The sign-in begins again with this login.
     Local(String),
@@ -45,10 +50,16 @@ impl SignIn<'_> {
             // No lockout here would ever protect this entry from guesses.
             return Ok(self.deny(&skip.to_string()).await);
         }
-        let verdict = match self.server.check_password(&person.dn, password).await? {
-            Bound::Right => return self.admit(person, password).await,
+
+        let verdict = match self.bind(person, password).await? {
+            Bound::Right => return self.admit(person, Some(password)).await,
             Bound::Wrong => Verdict::Wrong(known),
-            Bound::Expired => Verdict::Expired(known),
+            Bound::Denied(restriction) => Verdict::Denied(known, restriction),
+            Bound::Expired => match self.find_renewal().await? {
+                // The change comes after MFA, about which the user and its groups decide.
+                Renewal::Here(_) => return self.admit(person, None).await,
+                Renewal::Elsewhere(url) => Verdict::Expired(known, url),
+            },
         };
         // The password may have been reset.
         if known.is_some() {
@@ -57,8 +68,8 @@ impl SignIn<'_> {
         Ok(verdict)
     }
 
-    /// Stores a person whose password is right.
-    async fn admit(&mut self, person: &Person, password: &Password) -> Result<Verdict, Error> {
+    /// Stores a person whose password is right. `password` is `None` if it has expired.
+    async fn admit(&mut self, person: &Person, password: Option<&Password>) -> Result<Verdict, Error> {
         let (account, uid) = (self.account, self.provider.uid);
         let known = self.user_of(person)?;
         for (id, subject) in self.writer.read(|rows| ldap::name_holders(rows, account, uid, &person.entry))? {
@@ -82,6 +93,8 @@ impl SignIn<'_> {
             return Ok(Verdict::Wrong(Some(id)));
         }
         let proof = LdapProof { provider: uid, user: id, epoch: user.epoch, wants_more: false };
+        let Some(password) = password else { return Ok(Verdict::Changeable(proof)) };
+
         // The password from before a reset must not become the user's own.
         let ldap = self.server.ldap;
         if ldap.migrates_passwords && !person.may_have_two_passwords(ldap, self.server.now()) {

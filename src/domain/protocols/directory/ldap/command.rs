@@ -6,11 +6,14 @@ use super::change::{Change, MAX_CHANGES, Source};
 use super::replica::Replica;
 use super::sign_in::{self, LdapProof};
 use super::sync::{self, Losses, Mode, Report};
-use super::{CAUSE, LdapUrl, bind_failure, directory_id};
+use super::{CAUSE, LdapUrl, bind_failure, directory_id, password};
 use crate::authority::{Me, permission, system_only};
+use crate::directory::ExternalName;
 use crate::federation::{Denial, Provider, ProviderRef, provider};
 use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
-use crate::{Context, PasswordHash, Principal, Rejection, Reply, Resource, Timestamp, directory, level};
+use crate::{
+    Context, PasswordHash, Principal, Rejection, Reply, Resource, Timestamp, UserId, directory, level,
+};
 
 /// New variants go at the end: the log stores variants by their number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +70,21 @@ pub enum LdapSourceCommand {
     ReportStale {
         provider: ProviderRef,
     },
+    /// Lets one node at a time try a password at this entry.
+    AcquireBindLease {
+        provider: ProviderRef,
+        subject: ExternalName,
+    },
+    ReleaseBindLease {
+        provider: ProviderRef,
+        subject: ExternalName,
+    },
+    /// The caller has changed the own password at the server, where it now has this version.
+    RecordPasswordChange {
+        provider: ProviderRef,
+        user: UserId,
+        version: u64,
+    },
 }
 
 impl Rule for LdapSourceCommand {
@@ -77,6 +95,8 @@ impl Rule for LdapSourceCommand {
             // It writes its own audit record, which is a failure.
             Self::ReportStale { .. } => unaudited(level::DOMAIN_CONTROLLERS),
             Self::MigratePassword { .. } => Spec::new(level::LDAP_SOURCES, Callers::System),
+Self::AcquireBindLease { .. } | Self::ReleaseBindLease { .. } => unaudited(level::DIRECTORY_PASSWORDS),
+Self::RecordPasswordChange { .. } => Spec::new(level::DIRECTORY_PASSWORDS, Callers::SignedIn),
             Self::ScheduleSync { .. } | Self::FinishSync { .. } => unaudited(level::LDAP_SOURCES),
             Self::Store { changes, .. } => {
                 unaudited(changes.iter().map(Change::level).max().unwrap_or(level::LDAP_SOURCES))
@@ -93,11 +113,11 @@ impl Rule for LdapSourceCommand {
             Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-| Self::ReportStale { .. }
+| Self::ReportStale { .. } | Self::StoreFrom { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. }
             | Self::MigratePassword { .. }
-            | Self::StoreFrom { .. }
-            | Self::FinishSyncWithLosses { .. }
-            | Self::RecordBind { .. } => Err(system_only()),
+            | Self::AcquireBindLease { .. }
+            | Self::ReleaseBindLease { .. } => Err(system_only()),
+            Self::RecordPasswordChange { user, .. } => me.must_be(*user),
         }
     }
 
@@ -112,11 +132,11 @@ impl Rule for LdapSourceCommand {
             | Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-| Self::ReportStale { .. }
+| Self::ReportStale { .. } | Self::StoreFrom { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. }
             | Self::MigratePassword { .. }
-            | Self::StoreFrom { .. }
-            | Self::FinishSyncWithLosses { .. }
-            | Self::RecordBind { .. } => vec![],
+            | Self::AcquireBindLease { .. }
+            | Self::ReleaseBindLease { .. }
+            | Self::RecordPasswordChange { .. } => vec![],
         }
     }
 
@@ -146,6 +166,11 @@ impl Rule for LdapSourceCommand {
             Self::MigratePassword { proof, password, .. } => {
                 sign_in::migrate(context, provider, proof, password)
             }
+            Self::AcquireBindLease { subject, .. } => password::acquire_lease(context, provider.uid, subject),
+            Self::ReleaseBindLease { subject, .. } => password::release_lease(context, provider.uid, subject),
+            Self::RecordPasswordChange { user, version, .. } => {
+                password::record_change(context, provider, *user, *version)
+            }
         }
     }
 
@@ -158,12 +183,14 @@ impl Rule for LdapSourceCommand {
             Self::MigratePassword { proof, .. } => {
                 ("password-source.migrate", Principal::User(proof.user).to_string())
             }
+            Self::RecordPasswordChange { user, .. } => {
+                ("user.set-password", Principal::User(*user).to_string())
+            }
             Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-            | Self::StoreFrom { .. }
-            | Self::FinishSyncWithLosses { .. }
-            | Self::RecordBind { .. } => (CAUSE, String::new()),
+| Self::StoreFrom { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. } | Self::AcquireBindLease { .. }
+            | Self::ReleaseBindLease { .. } => (CAUSE, String::new()),
         }
     }
 }
@@ -179,7 +206,10 @@ impl LdapSourceCommand {
             | Self::FinishSyncWithLosses { provider, .. }
             | Self::RecordBind { provider, .. }
             | Self::ReportStale { provider }
-            | Self::MigratePassword { provider, .. } => provider,
+            | Self::MigratePassword { provider, .. }
+            | Self::AcquireBindLease { provider, .. }
+            | Self::ReleaseBindLease { provider, .. }
+            | Self::RecordPasswordChange { provider, .. } => provider,
         }
     }
 }

@@ -18,6 +18,7 @@ pub mod losses;
 pub(crate) mod migration;
 pub mod options;
 pub mod replica;
+pub mod password;
 mod settings;
 pub(crate) mod sign_in;
 pub mod sync;
@@ -30,6 +31,7 @@ pub use command::LdapSourceCommand;
 pub use details::{Expiry, UserDetails};
 pub use groups::{GroupEntry, find_group, linked_groups};
 pub use options::{LdapOptions, MappedAttribute};
+pub use password::Restriction;
 pub use settings::{Attribute, Ldap, LdapChanges, LdapUrl, MAX_URLS, Preset};
 pub use sign_in::LdapProof;
 pub(crate) use users::find_user_by_login;
@@ -114,6 +116,7 @@ pub(crate) fn provider_deleted(context: &mut Context<'_>, provider: ProviderUid)
     migration::check_finished(context, provider)?;
 
     tables::DIRECTORY.delete(context.rows, context.account, key);
+    tables::LDAP_BIND_LEASES.set(context.rows, context.account, key, None)?;
     tables::LDAP_SYNC.set(context.rows, context.account, key, None)?;
     tables::LDAP_LOSSES.set(context.rows, context.account, key, None)?;
     tables::LDAP_BIND_FAILURE.set(context.rows, context.account, key, None)?;

@@ -397,3 +397,25 @@ fn an_entry_keeps_the_end_date_of_its_deleted_user() {
         Rehearsal::default().apply(&world.rows, (ACCOUNT, &provider), (end, None), &change).unwrap();
     assert!(matches!(outcome.skip, Some(Skip::Ended(_))) && outcome.counts.is_empty(), "{outcome:?}");
 }
+
+#[test]
+fn an_entry_has_one_lease_until_it_is_released_or_expires() {
+    let mut world = World::new(false);
+    let provider = world.provider.clone();
+    let subject = |id: &str| ExternalName::parse("id", id).unwrap();
+    let acquire = |world: &mut World, id: &str| {
+        let command =
+            LdapSourceCommand::AcquireBindLease { provider: provider.clone(), subject: subject(id) };
+        world.run(Action::LdapSource(command)) == Ok(Reply::Changed(true))
+    };
+
+    assert!(acquire(&mut world, "1") && acquire(&mut world, "2"));
+    assert!(!acquire(&mut world, "1"));
+
+    let release = LdapSourceCommand::ReleaseBindLease { provider: provider.clone(), subject: subject("1") };
+    world.run(Action::LdapSource(release)).unwrap();
+    assert!(acquire(&mut world, "1") && !acquire(&mut world, "2"));
+
+    world.now = world.now.plus(Lifetime::from_secs(15));
+    assert!(acquire(&mut world, "2"));
+}

@@ -242,12 +242,29 @@ impl Company {
         (Proof::NewFactor(Box::new(new)), Mfa::Own(proven_at))
     }
 
+    fn has_directory_password(&self, user: UserId) -> bool {
+        crate::directory::ldap::password_holder(&self.world.rows, acme(), user).unwrap().is_some()
+    }
+
     fn perform(&mut self, visit: Visit, deed: Deed) {
         let Visit { seat, person, user, session } = visit;
         let (by, id) = (signed_in(user, session), self.draw_id());
         let Some(current) = self.user(seat) else { return };
 
         let action = match deed {
+            // The server requires the current password, which only the owner knows.
+            Deed::ChangePassword if person == Person::Owner && self.has_directory_password(user) => {
+                self.seats[seat].password_version += 1;
+                let provider = find_provider(&self.world.rows, LDAP);
+                let version = self.seats[seat].password_version;
+                let record = crate::directory::ldap::LdapSourceCommand::RecordPasswordChange {
+                    provider,
+                    user,
+                    version,
+                };
+                drop(self.run(&by, Action::LdapSource(record)));
+                return;
+            }
             Deed::ChangePassword => {
                 Action::SetPassword { user, password: self.draw_password(person, user), history: 0 }
             }

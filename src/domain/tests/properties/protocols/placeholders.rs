@@ -104,6 +104,9 @@ impl Node<'_> {
                 *run = sync::find(&self.world.rows, self.account, uid).unwrap().map_or(0, |last| last.id);
                 provider
             }
+            LdapSourceCommand::AcquireBindLease { provider, .. }
+            | LdapSourceCommand::ReleaseBindLease { provider, .. }
+            | LdapSourceCommand::RecordPasswordChange { provider, .. } => provider,
             LdapSourceCommand::MigratePassword { provider, proof, .. } => {
                 self.bind(proof);
                 provider
