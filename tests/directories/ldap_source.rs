@@ -9,6 +9,7 @@ mod freshness;
 mod hidden;
 mod imported;
 mod polls;
+mod passwords;
 mod server;
 mod settings;
 mod sign_in;

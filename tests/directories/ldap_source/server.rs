@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use conclave_ldap::{
-    Assertion, Attribute, Credentials, Dn, Entry, LdapResult, Message, Page, Request, Response, ResultCode,
-    Scope, Search, Test, message_length,
+    Assertion, Attribute, Credentials, Dn, Entry, LdapResult, Message, Modification, Modify, Page, Request,
+    Response, ResultCode, Scope, Search, Test, Write, message_length,
 };
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -51,6 +51,9 @@ pub(crate) struct State {
     pub(crate) connections: usize,
     /// The DNs of the binds of users.
     pub(crate) binds: Vec<String>,
+    /// How many changes were requested, and the response to the next one in place of making it.
+    pub(crate) modifies: usize,
+    pub(crate) modify_result: Option<LdapResult>,
     delay: Option<Delay>,
     /// The number of its last change.
     usn: u64,
@@ -212,7 +215,7 @@ impl Server {
             "CN=Partitions,cn=configuration" => {
                 vec![("nETBIOSName", text(state.netbios_name?)), ("nCName", text(BASE))]
             }
-            BASE if search.scope == Scope::Base => {
+            BASE if search.attributes == ["replUpToDateVector"] => {
                 let cursors = state
                     .received
                     .iter()
@@ -288,6 +291,9 @@ impl Server {
             } else if let Request::Search(search) = &operation {
                 assert!(is_reader, "a search without the rights of the reader");
                 self.search(id, search, Page::find(&controls).unwrap(), &mut out);
+            } else if let Request::Modify(modify) = &operation {
+                assert!(is_reader, "a change without the rights of the reader");
+                Message::new(id, Response::Write(Write::Modify, self.modify(modify))).encode(&mut out);
             } else if let Request::Compare(compare) = &operation {
                 let code = if self.state().knows(&compare.attribute) {
                     ResultCode::INVALID_ATTRIBUTE_SYNTAX
@@ -321,17 +327,69 @@ impl Server {
         } else {
             entry.and_then(|entry| entry.text("userPassword"))
         };
-        let data = if known.map(str::as_bytes) != Some(password) && !password.is_empty() {
-            "52e"
+        // No real entry has this attribute. It holds the sub-code for every password.
+        let data = if let Some(code) = entry.and_then(|entry| entry.text("bindSubCode")) {
+            code.to_owned()
+        } else if known.map(str::as_bytes) != Some(password) && !password.is_empty() {
+            "52e".to_owned()
         } else if entry.is_some_and(|entry| entry.text("pwdLastSet") == Some("0")) {
-            "773"
+            "773".to_owned()
         } else {
             return LdapResult::SUCCESS;
         };
+
+        // Only an entry that was given a count keeps one.
+        let failures: Option<u32> = entry.and_then(|entry| entry.text("badPwdCount")?.parse().ok());
+        drop(state);
+        if let Some(failures) = failures.filter(|_| data == "52e") {
+            self.set(name_in(dn), "badPwdCount", &[&(failures + 1).to_string()]);
+            self.set(name_in(dn), "badPasswordTime", &[&ticks_now()]);
+        }
         LdapResult::new(
             ResultCode::INVALID_CREDENTIALS,
             format!("AcceptSecurityContext error, data {data}, v4563"),
         )
+    }
+
+    /// Accepts only the change of a password that needs no privilege.
+    fn modify(&self, modify: &Modify) -> LdapResult {
+        let [old, new] = modify.changes.as_slice() else { panic!("{modify:?}") };
+        let password = |change: &Modification, operation| {
+            assert_eq!((change.operation, change.attribute.as_str()), (operation, "unicodePwd"));
+            let units =
+                change.values[0].expose().chunks(2).map(|pair| u16::from_le_bytes([pair[0], pair[1]]));
+            let quoted = String::from_utf16(&units.collect::<Vec<_>>()).unwrap();
+            quoted.strip_prefix('"').unwrap().strip_suffix('"').unwrap().to_owned()
+        };
+
+        let mut state = self.state();
+        state.modifies += 1;
+        let entry = state.entries.iter().find(|entry| entry.dn == modify.dn).unwrap();
+        assert_eq!(entry.text("userPassword").unwrap(), password(old, Modification::DELETE));
+        if let Some(result) = state.modify_result.take() {
+            return result;
+        }
+        drop(state);
+
+        self.set(name_in(&modify.dn), "userPassword", &[&password(new, Modification::ADD)]);
+        self.set(name_in(&modify.dn), "pwdLastSet", &[&ticks_now()]);
+        LdapResult::SUCCESS
+    }
+
+    /// Sets attributes of the domain object.
+    pub(crate) fn set_policy(&self, values: &[(&str, &str)]) {
+        let mut state = self.state();
+        if state.entries.iter().all(|entry| entry.dn != BASE) {
+            state.entries.push(Entry { dn: BASE.to_owned(), attributes: Vec::new() });
+        }
+
+        let domain = state.entries.iter_mut().find(|entry| entry.dn == BASE).unwrap();
+        for (name, value) in values.iter().chain(&[("objectClass", "domainDNS")]) {
+            domain.attributes.retain(|one| one.name != *name);
+            domain
+                .attributes
+                .push(Attribute { name: (*name).to_owned(), values: vec![value.as_bytes().to_vec()] });
+        }
     }
 
     fn search(&self, id: u32, search: &Search, page: Option<Page>, out: &mut Vec<u8>) {
@@ -413,6 +471,15 @@ impl State {
 
 pub(crate) fn dn(name: &str) -> String {
     format!("cn={name},{BASE}")
+}
+
+fn name_in(dn: &str) -> &str {
+    dn.trim_start_matches("cn=").split(',').next().unwrap()
+}
+
+/// Active Directory counts 100 ns since 1601.
+fn ticks_now() -> String {
+    (std::time::UNIX_EPOCH.elapsed().unwrap().as_nanos() / 100 + 116_444_736_000_000_000).to_string()
 }
 
 /// A filter with a wildcard matches everything, which no story expects.
