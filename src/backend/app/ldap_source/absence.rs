@@ -230,8 +230,10 @@ impl AbsenceCheck {
         if !options.user_attributes.is_empty() {
             let stored = attributes::of(&self.rows, self.account, user.id)?;
             let keys = options.user_attributes.keys().enumerate();
-            fields
-                .extend(keys.filter(|(_, key)| stored.member(key).is_some()).map(|(position, _)| Field::Mapped(position)));
+            fields.extend(
+                keys.filter(|(_, key)| stored.member(key).is_some())
+                    .map(|(position, _)| Field::Mapped(position)),
+            );
         }
         if !entry.is_disabled && disabled_by == Some(ldap::directory_id(self.provider)) {
             fields.extend(Field::LOCKS);

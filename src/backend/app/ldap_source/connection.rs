@@ -416,7 +416,7 @@ mod tests {
             received: BytesMut::new(),
             received_bytes: 0,
             last_id: 0,
-is_encrypted: false,
+            is_encrypted: false,
             limits: Limits::new(Instant::now() + MAX_SILENCE, usize::MAX),
             message_memory: memory.open(AccountId::DEFAULT),
             kept_memory: memory.open(AccountId::DEFAULT),

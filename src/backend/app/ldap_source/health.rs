@@ -12,6 +12,7 @@ use super::connection::Limits;
 use super::entries::{Person, Unusable};
 use super::failover::Purpose;
 use super::field::Field;
+use super::password_policy::describe_lockout;
 use super::server::Server;
 use super::{Error, Step};
 use crate::app::{App, Failure};
@@ -106,6 +107,7 @@ impl App {
                 sentences.push(format!("No user has `{}`; check `user_attributes`.", mapped.name));
             }
         }
+        sentences.extend(describe_lockout(&mut server, &people).await?);
         server.close().await;
         Ok(sentences.join(" "))
     }

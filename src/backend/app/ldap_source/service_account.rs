@@ -8,6 +8,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::connection::{Connection, describe};
 use super::failover::Purpose;
+use super::password::Bound;
 use super::{Error, Step};
 use crate::app::App;
 use crate::domain::directory::ldap::bind_failure::{self, BindFailure};
@@ -110,8 +111,7 @@ impl App {
 
 /// Active Directory has the same result for a locked or disabled account, which it does not count.
 fn is_wrong_password(result: &LdapResult) -> bool {
-    result.code == ResultCode::INVALID_CREDENTIALS
-        && (result.message.contains("data 52e") || !result.message.contains("data "))
+    Bound::of(result) == Some(Bound::Wrong)
 }
 
 /// It comes first, because a fault is shortened.

@@ -3,8 +3,8 @@
 //! A user with a password here never causes a request, so an outage does not concern local users.
 
 mod groups;
-mod login;
 mod lockout;
+mod login;
 mod password;
 mod password_change;
 

@@ -326,7 +326,9 @@ impl LdapSourceCommand {
         match self {
             // Only a sync finds the leavers. Sign-ins need the leases, and a new password revokes sessions.
             Self::ScheduleSync { .. }
-            | Self::FinishSync { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. }
+            | Self::FinishSync { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. }
             | Self::AcquireBindLease { .. }
             | Self::ReleaseBindLease { .. }
             | Self::RecordPasswordChange { .. } => true,

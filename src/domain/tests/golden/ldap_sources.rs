@@ -5,16 +5,16 @@ use super::samples::{at, email, group, label, password, sealed, user};
 use crate::directory::ExternalName;
 use crate::directory::ldap::bind_failure::BindFailure;
 use crate::directory::ldap::details::{DirectoryEndDate, Expiry, UserDetails};
-use crate::directory::ldap::replica::{Counter, Evidence, Replica, ReplicaId};
 use crate::directory::ldap::freshness::{FreshnessRow, StaleCause};
+use crate::directory::ldap::replica::{Counter, Evidence, Replica, ReplicaId};
 use crate::directory::ldap::sync::{Losses, Mode, Report, State, SyncRun};
 use crate::directory::ldap::{
     Attribute, Change, Counts, GroupEntry, Ldap, LdapChanges, LdapOptions, LdapProof, LdapSourceCommand,
     LdapUrl, MappedAttribute, Preset, UserEntry,
 };
-use crate::user::attributes::Attributes;
 use crate::federation::ProviderUrl;
 use crate::mail::outbox::Notice;
+use crate::user::attributes::Attributes;
 
 pub(super) const MODES: [Mode; 5] =
     [Mode::Scheduled, Mode::Requested, Mode::Confirmed, Mode::DryRun, Mode::ConfirmedDryRun];

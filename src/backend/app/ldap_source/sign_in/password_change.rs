@@ -128,10 +128,15 @@ impl App {
 
         let _slot = self.ldap_sources.slots.take(account).ok_or(Failure::SourceUnavailable)?;
         let changing = async {
-            let mut sign_in = SignIn::begin(self, (account, &provider), request).await?;
-            let outcome = sign_in.change_password(user, &subject, change).await;
-            sign_in.finish().await;
-            outcome
+            let mut servers = self.list_servers((account, &provider.value), request)?;
+            loop {
+                let mut sign_in = SignIn::begin(self, (account, &provider), &mut servers, request).await?;
+                let outcome = sign_in.change_password(user, &subject, change).await;
+                sign_in.finish().await;
+                if let Some(outcome) = servers.settle(outcome)? {
+                    return Ok(outcome);
+                }
+            }
         };
         let version = match Box::pin(changing).await {
             Ok(outcome) => outcome?,
@@ -171,6 +176,7 @@ impl SignIn<'_> {
             return Ok(Err(Failure::WeakPassword(vec![Breach::DirectoryRule])));
         }
         let Some(person) = self.refresh(user, subject).await? else { return Ok(Err(Failure::Disabled)) };
+        self.check_password_version(&person)?;
 
         // Minutes may have passed, and a wrong old value would count towards the domain's lockout unguarded.
         if self.bind(&person, &change.current).await? == Bound::Expired {

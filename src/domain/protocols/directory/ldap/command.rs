@@ -95,8 +95,10 @@ impl Rule for LdapSourceCommand {
             // It writes its own audit record, which is a failure.
             Self::ReportStale { .. } => unaudited(level::DOMAIN_CONTROLLERS),
             Self::MigratePassword { .. } => Spec::new(level::LDAP_SOURCES, Callers::System),
-Self::AcquireBindLease { .. } | Self::ReleaseBindLease { .. } => unaudited(level::DIRECTORY_PASSWORDS),
-Self::RecordPasswordChange { .. } => Spec::new(level::DIRECTORY_PASSWORDS, Callers::SignedIn),
+            Self::AcquireBindLease { .. } | Self::ReleaseBindLease { .. } => {
+                unaudited(level::DIRECTORY_PASSWORDS)
+            }
+            Self::RecordPasswordChange { .. } => Spec::new(level::DIRECTORY_PASSWORDS, Callers::SignedIn),
             Self::ScheduleSync { .. } | Self::FinishSync { .. } => unaudited(level::LDAP_SOURCES),
             Self::Store { changes, .. } => {
                 unaudited(changes.iter().map(Change::level).max().unwrap_or(level::LDAP_SOURCES))
@@ -113,7 +115,10 @@ Self::RecordPasswordChange { .. } => Spec::new(level::DIRECTORY_PASSWORDS, Calle
             Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-| Self::ReportStale { .. } | Self::StoreFrom { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. }
+            | Self::ReportStale { .. }
+            | Self::StoreFrom { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. }
             | Self::MigratePassword { .. }
             | Self::AcquireBindLease { .. }
             | Self::ReleaseBindLease { .. } => Err(system_only()),
@@ -132,7 +137,10 @@ Self::RecordPasswordChange { .. } => Spec::new(level::DIRECTORY_PASSWORDS, Calle
             | Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-| Self::ReportStale { .. } | Self::StoreFrom { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. }
+            | Self::ReportStale { .. }
+            | Self::StoreFrom { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. }
             | Self::MigratePassword { .. }
             | Self::AcquireBindLease { .. }
             | Self::ReleaseBindLease { .. }
@@ -189,7 +197,10 @@ Self::RecordPasswordChange { .. } => Spec::new(level::DIRECTORY_PASSWORDS, Calle
             Self::ScheduleSync { .. }
             | Self::Store { .. }
             | Self::FinishSync { .. }
-| Self::StoreFrom { .. } | Self::FinishSyncWithLosses { .. } | Self::RecordBind { .. } | Self::AcquireBindLease { .. }
+            | Self::StoreFrom { .. }
+            | Self::FinishSyncWithLosses { .. }
+            | Self::RecordBind { .. }
+            | Self::AcquireBindLease { .. }
             | Self::ReleaseBindLease { .. } => (CAUSE, String::new()),
         }
     }

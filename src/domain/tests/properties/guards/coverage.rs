@@ -19,7 +19,10 @@ const REASONS: [(&str, &[&str]); 12] = [
         &["Trail ConfirmRetention"],
     ),
     ("It changes one setting of a directory. `posix_attributes` tests it.", &["Directory AllowPosix"]),
-    ("It stores a report about an LDAP server, which no guard reads.", &["LdapSource FinishSyncWithLosses", "LdapSource RecordBind"]),
+    (
+        "It stores a report about an LDAP server, which no guard reads.",
+        &["LdapSource FinishSyncWithLosses", "LdapSource RecordBind"],
+    ),
     ("It hides or sends an alert, which no guard reads.", &["Alert", "LdapSource ReportStale"]),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
