@@ -96,7 +96,7 @@ install_tools() {
   fi
   if runs credentials; then command -v openssl > /dev/null || missing+=(openssl); fi
   if runs burst; then command -v faketime > /dev/null || missing+=(faketime); fi
-  if runs ldap; then [ -x /usr/sbin/slapd ] && command -v ldapsearch > /dev/null || missing+=(slapd ldap-utils); fi
+  if runs ldap ldap_sync; then [ -x /usr/sbin/slapd ] && command -v ldapsearch > /dev/null || missing+=(slapd ldap-utils); fi
   command -v argon2 > /dev/null || missing+=(argon2)
   [ "${#missing[@]}" -gt 0 ] || return 0
   command -v apt-get > /dev/null || die "these are missing: ${missing[*]}"
@@ -136,7 +136,7 @@ if runs oidc saml; then examples+=(--example signatures); fi
 if runs history; then examples+=(--example history); fi
 if runs plot; then examples+=(--example plot); fi
 [ "${#examples[@]}" -eq 0 ] || (cd "$here" && cargo build --quiet --release --locked -p conclave --features bench,jemalloc "${examples[@]}")
-if runs ldap; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --features bench --example ldap_load); fi
+if runs ldap ldap_sync; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --features bench --example ldap_load); fi
 export BIN=${BIN:-$here/target/release/conclave}
 hub=()
 if runs regions leases; then hub=("$here/scripts/faults/network.sh" run); fi

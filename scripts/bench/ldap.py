@@ -59,6 +59,11 @@ def start_slapd(folder: Path, port: int, ours: int, base: str, secret: str) -> A
     entries = run("ldapsearch", "-x", "-LLL", "-H", f"ldap://127.0.0.1:{ours}", "-D", f"cn=reader,{base}", "-w", secret,
                   "-b", base, "-E", "pr=5000/noprompt")
     run("/usr/sbin/slapadd", "-q", "-f", config, input=entries)
+    return serve(config, port)
+
+
+def serve(config: Path, port: int) -> Any:
+    folder = config.parent
     process = start(["/usr/sbin/slapd", "-d", "0", "-f", config, "-h", f"ldap://127.0.0.1:{port}"], folder / "log", folder)
     until("slapd", lambda: os.system(f"ldapwhoami -x -H ldap://127.0.0.1:{port} > /dev/null 2>&1") == 0, 20)
     return process

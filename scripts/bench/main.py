@@ -37,6 +37,7 @@ import imports
 import join
 import keycloak
 import ldap
+import ldap_sync
 import leases
 import mails
 import oauth
@@ -77,6 +78,7 @@ RUNS = {
     "forward_auth": (forward_auth.forward_auth, "forward auth with a session's cookie against a permission check"),
     "policies": (policies.policies, "introspection and forward auth with 100 access policies against none; also OLD=FILE"),
     "ldap": (ldap.ldap, "LDAP searches against slapd, and binds against sign-ins"),
+    "ldap_sync": (ldap_sync.ldap_sync, "the first sync and an idle poll of an LDAP provider with SIZES (3000,30000) users"),
     "introspect": (tokens.introspect, "introspection: a known token to a bare route, new ones to EdDSA alone"),
     "writes": (writes.writes, "replicated writes against etcd"),
     "passwords": (passwords.passwords, "sign-ins against the bare hash pool; a hash against Debian's argon2"),

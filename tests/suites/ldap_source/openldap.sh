@@ -36,6 +36,14 @@ check_ppolicy() {
   say "OpenLDAP: each way in which ppolicy closes an account"
 }
 
+check_poll() {
+  change_provider '{"poll_seconds": 1}'
+  modify "uid=user3,$people" pwdAccountLockedTime 000001010000Z
+  until_ok 30 await has_status user3 disabled || die "no poll has disabled user3"
+  change_provider '{"poll_seconds": 0}'
+  say "OpenLDAP: a poll finds a leaver"
+}
+
 check_one_hidden_group() {
   change_provider '{"bind_dn": "cn=partial,dc=example,dc=com"}'
   sign_in 200 staff1 > /dev/null
@@ -90,6 +98,7 @@ with_openldap() {
   say "OpenLDAP: sign-in, dry run and sync over TLS, with nested groups of three classes"
 
   check_ppolicy
+  check_poll
   check_hidden_attributes cn=blind,dc=example,dc=com cn=conclave,dc=example,dc=com pwdEndTime pwdChangedTime
   check_one_hidden_group
   check_move "$((first_port + 4))" change-me move_in_openldap

@@ -2,7 +2,8 @@
 # Signs in and syncs against real directories, with three nodes and each request to the next.
 #
 #   tests/run ldap_source -- quick    OpenLDAP: StartTLS, failover, paging, nested groups, ppolicy, hidden attributes, an outage
-#   tests/run ldap_source             also Samba as Active Directory, in a network namespace of its own. This needs root.
+#   tests/run ldap_source             also Samba as Active Directory, alone and as a forest, in namespaces of their own. This needs root.
+#   tests/run ldap_source -- forest   only the forest: two controllers that lag, polls, attributes and a second domain
 #
 # PORT [18130] to PORT + 5, and the ports 1000 and 2000 above, must be free.
 set -euo pipefail
@@ -11,6 +12,8 @@ source "$here/tests/suites/ldap_source/slapd.sh"
 source "$here/tests/suites/ldap_source/shared.sh"
 source "$here/tests/suites/ldap_source/openldap.sh"
 source "$here/tests/suites/ldap_source/samba.sh"
+source "$here/tests/suites/ldap_source/passwords.sh"
+source "$here/tests/suites/ldap_source/forest.sh"
 use_binary
 PATH=$PATH:/usr/sbin
 first_port=${PORT:-18130}
@@ -21,7 +24,7 @@ trap 'set +e; down' EXIT
 # Starts the cluster, and creates an account with the provider `corp`, from the settings on standard input.
 start_conclave() {
   local settings root='{"email":"root@conclave.example","password":"seven kettles on a shelf"}'
-  settings=$(jq -c --rawfile ca "$work/ca.pem" '. + {id: "corp", kind: "ldap", name: "Corp", create: true, ca_certificates: [$ca]}')
+  settings=$(jq -c --rawfile ca "$work/ca.pem" '. + {id: "corp", kind: "ldap", name: "Corp", create: true, poll_seconds: 0, ca_certificates: [$ca]}')
   up "$first_port"
   echo 0 > "$work/requests"
   account=$(expect 201 POST "${urls[0]}/iam/v1/SignUpAsRootUser" '' "$root" | member accountId)
@@ -65,15 +68,20 @@ is_in() { api 200 GET "/users/$1/groups" | holds "[.items[].name] | sort == $2";
 
 has_status() { api 200 GET "/users/$1" | holds ".status == \"$2\""; }
 
+# Runs a check in a subshell, so that its failure does not end the suite.
+await() { ("$@"); }
+
 change_provider() { api 200 PATCH /identity-providers/corp "$1" > /dev/null; }
 
 case ${1:-} in
   quick) with_openldap ;;
-  in-namespace) with_samba ;;
+  # Samba listens on fixed ports.
+  samba | forest) unshare --net --mount "$0" in-namespace "$1" ;;
+  in-namespace) "with_$2" ;;
   '')
     with_openldap
-    # Samba listens on fixed ports.
-    unshare --net "$0" in-namespace
+    "$0" samba
+    "$0" forest
     ;;
-  *) die "usage: $0 [quick]" ;;
+  *) die "usage: $0 [quick | samba | forest]" ;;
 esac

@@ -105,5 +105,6 @@ with_samba() {
   api 200 GET "/users/$old" | holds '.status == "active" and .name == "anna"'
   say "Samba: a new password, a reset, disabled and expired users, and successors"
 
+  check_passwords
   check_other_attributes
 }

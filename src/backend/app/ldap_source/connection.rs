@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use conclave_ldap::{
-    Compare, Entry, Filter, LdapResult, Message, Modify, Page, Request, Response, ResultCode, Scope, Search,
+    Compare, Entry, LdapResult, Message, Modify, Page, Request, Response, ResultCode, Search,
     estimate_decoded_bytes, message_length,
 };
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -167,9 +167,8 @@ impl Connection {
         Err(Step::Search.fault(format!("below {}, {}{hint}", search.base, describe(&result))))
     }
 
-    /// One entry, unless it does not exist or may not be read.
-    pub(super) async fn read_entry(&mut self, dn: &str, attributes: &[&str]) -> Result<Option<Entry>, Fault> {
-        let search = Search::new(dn, Scope::Base, Filter::present("objectClass"), attributes);
+    /// The one result of a search, unless it does not exist or may not be read.
+    pub(super) async fn read_one(&mut self, search: Search) -> Result<Option<Entry>, Fault> {
         let mut found = None;
         let mut keep = |entry| {
             found = Some(entry);
@@ -396,7 +395,7 @@ fn unexpected() -> io::Error {
 
 #[cfg(test)]
 mod tests {
-    use conclave_ldap::Attribute;
+    use conclave_ldap::{Attribute, Filter, Scope};
 
     use super::*;
 

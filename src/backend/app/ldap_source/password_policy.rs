@@ -1,6 +1,6 @@
 //! Reads the password policy of an Active Directory domain, and the wrong passwords that a controller has counted.
 
-use conclave_ldap::{Dn, Entry, Filter, ResultCode, Scope, Search};
+use conclave_ldap::{Dn, Entry, Filter, Scope, Search};
 
 use super::Fault;
 use super::entries::Person;
@@ -95,7 +95,7 @@ impl Policy {
 
 impl Server<'_> {
     pub(super) async fn read_password_state(&mut self, dn: &str) -> Result<PasswordState, Fault> {
-        let found = self.read_base(dn, &[FAILURES, LAST_FAILURE, COMPUTED_FLAGS, VERSION, PSO]).await?;
+        let found = self.read_entry(dn, &[FAILURES, LAST_FAILURE, COMPUTED_FLAGS, VERSION, PSO]).await?;
         let Some(entry) = found else { return Ok(PasswordState::default()) };
 
         let time = |ticks: u64| Timestamp((ticks / TICKS_PER_MS).saturating_sub(MS_FROM_1601_TO_1970));
@@ -110,7 +110,7 @@ impl Server<'_> {
 
     pub(super) async fn read_policy(&mut self, dn: &str, state: &PasswordState) -> Result<Policy, Fault> {
         let Some(domain) = domain_of(dn) else { return Ok(Policy::default()) };
-        let found = self.read_base(&domain, &OF_DOMAIN).await?;
+        let found = self.read_entry(&domain, &OF_DOMAIN).await?;
         let of_domain = found.map(|entry| Policy::read(&entry, OF_DOMAIN)).unwrap_or_default();
         let Some(pso) = &state.pso else { return Ok(of_domain) };
 
@@ -123,30 +123,8 @@ impl Server<'_> {
 
     /// The controller's clock, which may be minutes behind ours.
     pub(super) async fn read_clock(&mut self) -> Result<Timestamp, Fault> {
-        let root = self.read_base("", &[CURRENT_TIME]).await?;
+        let root = self.read_entry("", &[CURRENT_TIME]).await?;
         Ok(root.and_then(|root| parse_time(root.text(CURRENT_TIME)?)).unwrap_or_else(|| self.now()))
-    }
-
-    async fn read_base(&mut self, dn: &str, attributes: &[&str]) -> Result<Option<Entry>, Fault> {
-        self.read_one(Search::new(dn, Scope::Base, Filter::present("objectClass"), attributes)).await
-    }
-
-    /// `None` also if the service account may not see the base. Its users must still be able to sign in.
-    async fn read_one(&mut self, search: Search) -> Result<Option<Entry>, Fault> {
-        let mut found = None;
-        let mut keep = |entry| {
-            found = Some(entry);
-            Ok(())
-        };
-        let result = self.search(Search { size_limit: 1, ..search }, &mut keep).await;
-
-        let hidden =
-            [ResultCode::NO_SUCH_OBJECT, ResultCode::INSUFFICIENT_ACCESS_RIGHTS, ResultCode::REFERRAL];
-        match result {
-            Err(fault) if hidden.iter().any(|code| fault.detail.contains(&code.to_string())) => Ok(None),
-            Err(fault) => Err(fault),
-            Ok(()) => Ok(found),
-        }
     }
 }
 

@@ -167,7 +167,11 @@ impl<'s> Server<'s> {
     }
 
     pub(super) async fn read_entry(&mut self, dn: &str, attributes: &[&str]) -> Result<Option<Entry>, Fault> {
-        self.connection.read_entry(dn, attributes).await.map_err(|fault| self.failed(&fault))
+        self.read_one(Search::new(dn, Scope::Base, Filter::present("objectClass"), attributes)).await
+    }
+
+    pub(super) async fn read_one(&mut self, search: Search) -> Result<Option<Entry>, Fault> {
+        self.connection.read_one(search).await.map_err(|fault| self.failed(&fault))
     }
 
     pub(super) fn now(&self) -> Timestamp {

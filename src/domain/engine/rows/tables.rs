@@ -337,7 +337,7 @@ tables! {
     /// By user id: the greatest version of the password that the LDAP server has reported.
     LDAP_PASSWORD_VERSION: u64 = 0xf1, since LDAP_SOURCES, restore KeepCurrent, times none;
     /// By provider UID: the entries at which a node is trying a password.
-    LDAP_BIND_LEASES: BindLeases = 0x11b, since DIRECTORY_PASSWORDS, restore OnlyCurrent, times dropped;
+    LDAP_BIND_LEASES: BindLeases = 0x113, since DIRECTORY_PASSWORDS, restore OnlyCurrent, times dropped;
     /// By provider UID: only if they are not the defaults.
     LDAP_OPTIONS: LdapOptions = 0x10e, since DOMAIN_CONTROLLERS, restore KeepCurrent, times none;
     /// By provider UID. It belongs to the report in `LDAP_SYNC`.
@@ -347,7 +347,7 @@ tables! {
     /// By provider UID.
     LDAP_BIND_FAILURE: BindFailure = 0x111, since DOMAIN_CONTROLLERS, restore OnlyCurrent, times dropped;
     /// By user ID.
-    LDAP_END_DATE: DirectoryEndDate = 0x11f, since DOMAIN_CONTROLLERS, restore KeepCurrent, times shift;
+    LDAP_END_DATE: DirectoryEndDate = 0x118, since DOMAIN_CONTROLLERS, restore KeepCurrent, times shift;
     /// By principal, then role.
     MEMBERSHIP: Membership = 0x40, since FIRST, restore FromBackup, times shift;
     /// By role, NUL, principal.

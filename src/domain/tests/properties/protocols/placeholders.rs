@@ -89,7 +89,8 @@ impl Node<'_> {
             LdapSourceCommand::RequestSync { provider, .. }
             | LdapSourceCommand::ReportStale { provider }
             | LdapSourceCommand::ScheduleSync { provider } => provider,
-            LdapSourceCommand::Store { provider, read_at, changes } => {
+            LdapSourceCommand::Store { provider, read_at, changes }
+            | LdapSourceCommand::StoreFrom { provider, read_at, changes, .. } => {
                 *read_at = self.world.at;
                 for change in changes {
                     if let Change::User { new_id, .. } = change {
@@ -100,11 +101,13 @@ impl Node<'_> {
                 }
                 provider
             }
-            LdapSourceCommand::FinishSync { provider, run, .. } => {
+            LdapSourceCommand::FinishSync { provider, run, .. }
+            | LdapSourceCommand::FinishSyncWithLosses { provider, run, .. } => {
                 *run = sync::find(&self.world.rows, self.account, uid).unwrap().map_or(0, |last| last.id);
                 provider
             }
             LdapSourceCommand::AcquireBindLease { provider, .. }
+            | LdapSourceCommand::RecordBind { provider, .. }
             | LdapSourceCommand::ReleaseBindLease { provider, .. }
             | LdapSourceCommand::RecordPasswordChange { provider, .. } => provider,
             LdapSourceCommand::MigratePassword { provider, proof, .. } => {
