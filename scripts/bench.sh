@@ -136,7 +136,7 @@ if runs oidc saml; then examples+=(--example signatures); fi
 if runs history; then examples+=(--example history); fi
 if runs plot; then examples+=(--example plot); fi
 [ "${#examples[@]}" -eq 0 ] || (cd "$here" && cargo build --quiet --release --locked -p conclave --features bench,jemalloc "${examples[@]}")
-if runs ldap ldap_sync; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --features bench --example ldap_load); fi
+if runs ldap; then (cd "$here" && cargo build --quiet --release --locked -p conclave-ldap --features bench --example ldap_load); fi
 export BIN=${BIN:-$here/target/release/conclave}
 hub=()
 if runs regions leases; then hub=("$here/scripts/faults/network.sh" run); fi

@@ -144,9 +144,9 @@ fn what_is_added_inside_a_command_is_given_a_level() {
         ("PasswordRule", variants::of::<crate::settings::PasswordRule>().len(), 2),
         ("First", variants::of::<crate::session::First>().len(), 4),
         ("SourceKind", variants::of::<crate::password_source::SourceKind>().len(), 4),
-        ("Why", variants::of::<crate::lockout::Why>().len(), 7),
+        ("Why", variants::of::<crate::lockout::Why>().len(), 8),
         ("Trail", variants::of::<Trail>().len(), 2),
-        ("TextKind", variants::of::<TextKind>().len(), 41),
+        ("TextKind", variants::of::<TextKind>().len(), 43),
     ];
     for (name, now, then) in counts {
         assert_eq!(

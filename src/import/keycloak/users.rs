@@ -19,6 +19,9 @@ use crate::json::Json;
 use crate::output::Output;
 use crate::{Carried, EmailState, Error, Identity, Position, Unstated, User, text};
 
+/// The attributes that decide who a user is on a host.
+const POSIX_KEYS: [&str; 5] = ["uidNumber", "gidNumber", "homeDirectory", "loginShell", "sshPublicKey"];
+
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Record {
@@ -210,6 +213,9 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         .filter_map(|link| Some(Identity { provider: link.identity_provider?, subject: link.user_id? }));
     let attributes: Map<String, Value> =
         record.attributes.into_iter().map(|(key, value)| (key, single(value))).collect();
+    if record.federation_link.is_none() && POSIX_KEYS.iter().any(|key| attributes.contains_key(*key)) {
+        out.note("Some users have attributes such as `uidNumber` or `sshPublicKey`, which they may have written themselves. Check them before an LDAP application serves them.");
+    }
     // Local users may be able to write this attribute themselves.
     let entry_id = attributes.get("LDAP_ID").and_then(Value::as_str).unwrap_or_default();
     let directory_entry = some(record.federation_link.clone()).map(|_| entry_id.to_owned());

@@ -74,3 +74,23 @@ async fn an_account_expires_on_time_and_the_directory_can_extend_it() {
     let user = corp.get("/users/ann").await;
     assert!(user["status"] == "active" && user["expires_at"].is_null(), "{user}");
 }
+
+#[tokio::test]
+async fn neither_an_acl_nor_a_restore_changes_the_end_date_of_an_entry() {
+    let corp = Corp::open_ldap(1).await;
+    corp.server.add_user("ann");
+    corp.server.set("ann", "pwdEndTime", &["29980101000000Z"]);
+    corp.sync(json!({})).await;
+    let path = format!("/v1/cluster/backup?account={}", corp.account.id);
+    let backup = corp.cluster.get(0, path).by(&corp.operator).await.is(200).body;
+
+    corp.server.set("ann", "pwdEndTime", &["29990101000000Z"]);
+    corp.sync(json!({})).await;
+    let path = format!("/v1/cluster/accounts/{}/restore", corp.account.id);
+    corp.cluster.post(0, path).by(&corp.operator).body(backup).await.is(200);
+    corp.server.hide("pwdEndTime", "");
+    corp.sync(json!({})).await;
+
+    let user = corp.get("/users/ann").await;
+    assert!(user["status"] == "active" && user["expires_at"].as_str().unwrap().starts_with("2999"), "{user}");
+}

@@ -6,7 +6,7 @@ use conclave_ldap::Request;
 use futures_util::future::join_all;
 use serde_json::json;
 
-use super::server::{Fault, READER_PASSWORD, Server, dn};
+use super::server::{Fault, PASSWORD, READER_PASSWORD, Server, dn};
 use super::{Corp, PROVIDER, add_users, counts};
 
 /// Lists a copy of the server as the second URL.
@@ -185,12 +185,15 @@ async fn the_loss_of_many_memberships_is_held_and_named() {
     let names = add_users(&corp, 8);
     corp.server.add_group("staff", &names.iter().map(String::as_str).collect::<Vec<_>>());
     corp.server.add_group("wiki", &["staff", "user7"]);
+    corp.server.add_group("admins", &["user0"]);
     corp.sync(json!({})).await;
 
-    corp.change(json!({"groups_filter": "(cn=wiki)"})).await;
+    corp.server.set_members("admins", &[]);
+    corp.change(json!({"groups_filter": "(|(cn=wiki)(cn=admins))"})).await;
     let run = corp.sync(json!({})).await;
     assert_eq!(run["state"], "held");
-    assert_eq!(run["warning"], "15 of 16 memberships would be removed.");
+    assert_eq!(run["warning"], "16 of 17 memberships would be removed.");
+    assert_eq!(run["counts"]["members_removed"], 1);
     assert_eq!(run["shrinking_groups"][1]["name"], "wiki");
     corp.sign_in("user0").await.is(200);
     assert_eq!(corp.groups_of("user0").await, ["staff", "wiki"]);
@@ -209,4 +212,61 @@ async fn a_dry_run_names_whom_it_would_disable() {
     let run = corp.sync(json!({"dry_run": true})).await;
     assert_eq!([&run["disabled_users"][0]["login"], &run["missing_users"][0]["login"]], ["user0", "user1"]);
     assert_eq!(corp.status("user1").await, "active");
+}
+
+#[tokio::test]
+async fn a_leaver_whom_a_lost_controller_has_shown_holds_no_sync() {
+    let corp = Corp::active_directory(1).await;
+    add_users(&corp, 1);
+    corp.server.add_group("team", &["user0"]);
+    corp.sync(json!({})).await;
+    let replica = add_replica(&corp).await;
+    corp.server.set("user0", "userAccountControl", &["514"]);
+    corp.server.set_members("team", &[]);
+    corp.sync(json!({})).await;
+
+    corp.server.state().fault = Some(Fault::Down);
+    for (flags, status) in [("512", "disabled"), ("514", "disabled"), ("512", "active")] {
+        replica.set("user0", "userAccountControl", &[flags]);
+        assert_eq!(corp.sync(json!({})).await["state"], "done");
+        assert_eq!(corp.status("user0").await, status);
+    }
+}
+
+#[tokio::test]
+async fn a_bind_that_hangs_at_one_server_does_not_keep_sign_ins_from_the_other() {
+    let corp = Corp::open_ldap(1).await;
+    corp.server.add_user("ann");
+    let _replica = add_replica(&corp).await;
+    let _pause = corp.server.pause.write().await;
+
+    let path = format!("{PROVIDER}/test");
+    let (_, response) = tokio::join!(corp.call("POST", &path), corp.sign_in("ann"));
+    response.is(200);
+}
+
+#[tokio::test]
+async fn a_changed_first_password_does_not_come_back_from_a_controller_that_lags() {
+    let corp = Corp::active_directory(1).await;
+    corp.server.add_user("ann");
+    corp.server.set("ann", "pwdLastSet", &["0"]);
+    let replica = Server::start(true).await;
+    replica.replicate_from(&corp.server);
+    corp.change(json!({
+        "urls": [format!("ldaps://{}", corp.server.secure), format!("ldaps://{}", replica.secure)],
+        "ca_certificates": [&corp.server.certificate, &replica.certificate],
+        "bind_password": READER_PASSWORD, "change_passwords": true,
+    }))
+    .await;
+    corp.sync(json!({})).await;
+    replica.replicate_from(&corp.server);
+
+    let change = json!({"login": "ann", "current_password": PASSWORD, "new_password": "Another kettle 7"});
+    corp.cluster.post(0, corp.account.at("/password")).json(&change).await.is(204);
+    let token = corp.try_password("ann", "Another kettle 7").await.is(200).text("access_token");
+
+    corp.server.state().fault = Some(Fault::Down);
+    corp.sign_in("ann").await.is(503);
+    corp.sync(json!({})).await;
+    corp.me(&token).await.is(200);
 }

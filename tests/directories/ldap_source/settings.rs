@@ -197,7 +197,8 @@ async fn the_console_adds_a_provider_and_confirms_a_held_sync() {
 #[tokio::test]
 async fn options_are_patched_configured_and_restored_to_their_defaults() {
     let corp = Corp::active_directory(1).await;
-    let defaults = corp.get(PROVIDER).await;
+    let mut defaults = corp.get(PROVIDER).await;
+    defaults["poll_seconds"] = json!(30);
     let options = json!({
         "poll_seconds": 0, "max_sync_age_minutes": 30, "follow_all_nesting": true, "change_passwords": true,
         "user_attributes": {"department": "department", "sshPublicKey": "altSecurityIdentities[]"},

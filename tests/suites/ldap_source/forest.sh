@@ -73,7 +73,7 @@ check_lagging_controller() {
   session=$(sign_in 200 newcomer | member access_token)
 
   kill -STOP "${controllers[dc1]}"
-  sign_in 403 bob > /dev/null
+  sign_in 401 bob > /dev/null
   sign_in 200 ann > /dev/null
   run_sync | holds '.state == "held" and (.warning | test("may lag")) and [.missing_users[].login] == ["newcomer"]'
   has_status bob disabled
@@ -193,6 +193,7 @@ check_service_account() {
 
 with_forest() {
   trap 'set +e; kill -KILL "${controllers[@]}"; down' EXIT
+  export CONCLAVE_OUTBOUND_ALLOW=127.0.1.0/24
   start_forest
   at dc1 domain passwordsettings set --account-lockout-threshold=5
   replicate dc1 dc2

@@ -26,7 +26,7 @@ use super::mapped::MappedValue;
 use super::server::Server;
 use super::{Error, Fault, shorten};
 use crate::domain::directory::ldap::sync::{self, MAX_UNHELD, Mode};
-use crate::domain::directory::ldap::{self, LdapOptions, Preset, UserEntry};
+use crate::domain::directory::ldap::{self, Expiry, LdapOptions, Preset, UserEntry};
 use crate::domain::directory::{self, ExternalName};
 use crate::domain::user::attributes;
 use crate::domain::{AccountId, ProviderUid, Rejection, user};
@@ -237,6 +237,8 @@ impl AbsenceCheck {
         }
         if !entry.is_disabled && disabled_by == Some(ldap::directory_id(self.provider)) {
             fields.extend(Field::LOCKS);
+        } else if ldap::has_expiry(&self.rows, self.account, user.id) {
+            fields.push(Field::EndTime);
         }
         Ok(fields)
     }
@@ -254,7 +256,9 @@ impl AbsenceCheck {
                 }
             }
             Field::LockedTime | Field::StartTime | Field::EndTime | Field::AccountExpires => {
-                entry.is_disabled = true;
+                let disabled_by = directory::users::disabled_by(&self.rows, self.account, user.id)?;
+                entry.is_disabled |= disabled_by == Some(ldap::directory_id(self.provider));
+                person.expiry = Expiry::Unknown;
             }
             Field::ChangedTime
             | Field::PasswordLastSet

@@ -17,8 +17,8 @@ use crate::domain::{Email, Label, Timestamp};
 pub(super) struct Person {
     pub(super) dn: String,
     pub(super) entry: UserEntry,
-    changed_at: u64,
-    expiry: Expiry,
+    pub(super) changed_at: u64,
+    pub(super) expiry: Expiry,
     /// One for each key of `user_attributes`.
     pub(super) mapped: Vec<MappedValue>,
     /// The SID of the primary group in Active Directory, which does not list the user as a member.

@@ -9,15 +9,16 @@ use tokio::time::Instant;
 
 use super::absence::describe_blind_spots;
 use super::connection::Limits;
-use super::entries::{Person, Unusable};
+use super::entries::{Person, Unusable, changed_attribute};
 use super::failover::Purpose;
 use super::field::Field;
 use super::password_policy::describe_lockout;
+use super::poll::USN_CHANGED;
 use super::server::Server;
 use super::{Error, Step};
 use crate::app::{App, Failure};
 use crate::domain::AccountId;
-use crate::domain::directory::ldap::{Attribute, Ldap, LdapUrl};
+use crate::domain::directory::ldap::{Attribute, Ldap, LdapUrl, Preset};
 use crate::domain::federation::Provider;
 
 /// The most entries that a test reads, of users and of groups.
@@ -105,6 +106,15 @@ impl App {
         for mapped in Arc::clone(&server.options).user_attributes.values() {
             if server.find_people(Filter::present(&mapped.name), 1).await?.is_empty() {
                 sentences.push(format!("No user has `{}`; check `user_attributes`.", mapped.name));
+            }
+        }
+        if server.options.poll_seconds > 0 && ldap.sync_minutes > 0 {
+            let numbered = (ldap.preset == Preset::ActiveDirectory).then_some(USN_CHANGED);
+            for name in numbered.into_iter().chain([changed_attribute(ldap)]) {
+                if server.find_people(Filter::present(name), 1).await?.is_empty() {
+                    sentences
+                        .push(format!("Polls find no leavers, because `bind_dn` may not read `{name}`."));
+                }
             }
         }
         sentences.extend(describe_lockout(&mut server, &people).await?);

@@ -62,9 +62,11 @@ struct Poll<'p> {
 struct ChangedEntry {
     user: UserId,
     subject: ExternalName,
-    is_disabled: bool,
+    /// If it is disabled: the time of its last change.
+    disabled_at: Option<u64>,
 }
 
+pub(super) const USN_CHANGED: &str = "uSNChanged";
 const TICK: Duration = Duration::from_millis(500);
 const AT_ONCE: usize = 64;
 const AT_ONCE_PER_ACCOUNT: usize = 4;
@@ -167,7 +169,7 @@ impl Poll<'_> {
         match known.zip(self.info.usn) {
             Some((known, current)) if known == current => {}
             Some((known, current)) if known < current => {
-                self.store_changes(at_least("uSNChanged", (known + 1).to_string())).await?
+                self.store_changes(at_least(USN_CHANGED, (known + 1).to_string())).await?
             }
             Some(_) | None => {
                 let since = cursor.polled_at.map_or_else(|| self.estimate_sync_start(provider), Ok)?;
@@ -240,17 +242,19 @@ impl Poll<'_> {
         let mut keep = |entry: Entry| {
             check_count(found.len())?;
             let subject = subject_of(ldap, &entry);
-            let is_disabled = Person::read(ldap, &options, entry, now)
-                .map_or_else(|entry| entry.leaver.is_some(), |person| person.entry.is_disabled);
-            found.extend(subject.map(|subject| (subject, is_disabled)));
+            let disabled_at = match Person::read(ldap, &options, entry, now) {
+                Ok(person) => person.entry.is_disabled.then_some(person.changed_at),
+                Err(unusable) => unusable.leaver.map(|_| 0),
+            };
+            found.extend(subject.map(|subject| (subject, disabled_at)));
             Ok(())
         };
         self.server.search(search, &mut keep).await?;
 
         let mut changed = Vec::new();
-        for (subject, is_disabled) in found {
+        for (subject, disabled_at) in found {
             let user = ldap::find_user(&self.writer.start, self.account, self.provider, &subject)?;
-            changed.extend(user.map(|user| ChangedEntry { user, subject, is_disabled }));
+            changed.extend(user.map(|user| ChangedEntry { user, subject, disabled_at }));
             consume_budget().await;
         }
         Ok(changed)
@@ -268,10 +272,14 @@ impl Poll<'_> {
             );
         }
 
-        let doubtful = excluded.iter().filter(|entry| !entry.is_disabled).count();
+        let doubtful = excluded.iter().filter(|entry| entry.disabled_at.is_none()).count();
         let waits = doubtful > MAX_UNHELD || sync::is_held(&rows, self.account, self.provider)?;
-        for entry in excluded.into_iter().filter(|entry| entry.is_disabled || !waits) {
-            self.writer.push(Change::MissingUser(entry.user)).await?;
+        for entry in excluded {
+            if let Some(changed_at) = entry.disabled_at {
+                self.writer.disable_user(entry.user, changed_at).await?;
+            } else if !waits {
+                self.writer.push(Change::MissingUser(entry.user)).await?;
+            }
         }
         Ok(())
     }

@@ -1,10 +1,10 @@
 //! Binds as `bind_dn`, without locking that account if its password is wrong: see [`bind_failure`].
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use conclave_ldap::{LdapResult, ResultCode};
-use tokio::sync::Mutex;
-use tokio::time::{Instant, timeout_at};
+use conclave_ldap::ResultCode;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::connection::{Connection, describe};
 use super::failover::Purpose;
@@ -18,18 +18,49 @@ use crate::domain::{AccountId, Action, Timestamp, level};
 
 /// Lets one bind at a time find out whether the password is right. Otherwise a burst of sign-ins would all send a wrong one.
 #[derive(Default)]
-pub(super) struct BindGate(Mutex<Binds>);
+pub(super) struct BindGate {
+    turn: tokio::sync::Mutex<()>,
+    binds: Mutex<Binds>,
+}
 
 #[derive(Default)]
 struct Binds {
     /// The `updated_at` of the settings with which a bind has last succeeded, and when.
     accepted: Option<(Timestamp, Instant)>,
-    /// A failure that the cluster could not store.
+    /// A failure that the cluster has not stored.
     unstored: Option<BindFailure>,
+    /// The turns at single servers.
+    turns: Vec<(LdapUrl, Weak<tokio::sync::Mutex<()>>)>,
 }
 
 /// For so long after a successful bind, others need not take turns.
 const TRUSTED_FOR: Duration = Duration::from_secs(1);
+/// The longest wait for a bind at another server, which may hang.
+const MAX_WAIT_FOR_OTHERS: Duration = Duration::from_millis(500);
+
+impl BindGate {
+    fn binds(&self) -> MutexGuard<'_, Binds> {
+        self.binds.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_trusted(&self, provider: &Provider) -> bool {
+        self.binds()
+            .accepted
+            .is_some_and(|(settings, at)| settings == provider.updated_at && at.elapsed() < TRUSTED_FOR)
+    }
+
+    fn turn_at(&self, url: &LdapUrl) -> Arc<tokio::sync::Mutex<()>> {
+        let turns = &mut self.binds().turns;
+        turns.retain(|(_, turn)| turn.strong_count() > 0);
+
+        let known = turns.iter().find(|(other, _)| other == url).and_then(|(_, turn)| turn.upgrade());
+        known.unwrap_or_else(|| {
+            let turn = Arc::default();
+            turns.push((url.clone(), Arc::downgrade(&turn)));
+            turn
+        })
+    }
+}
 
 impl App {
     pub(super) async fn bind_service_account(
@@ -49,12 +80,20 @@ impl App {
         }
 
         let memory = self.ldap_sources.of(provider.uid);
-        let deadline = connection.limits.deadline;
-        let waited = |_| Step::Bind.fault("an earlier bind has had no response in time");
-        let binds = timeout_at(deadline, memory.bind_gate.0.lock()).await.map_err(waited)?;
+        let gate = &memory.bind_gate;
+        let own_turn = timeout_at(connection.limits.deadline, gate.turn_at(url).lock_owned()).await;
+        let own_turn =
+            own_turn.map_err(|_| Step::Bind.fault("an earlier bind has had no response in time"))?;
+        let _turns = if gate.is_trusted(provider) {
+            drop(own_turn);
+            None
+        } else {
+            Some((own_turn, timeout(MAX_WAIT_FOR_OTHERS, gate.turn.lock()).await))
+        };
 
         let view = self.cluster.view();
-        let unstored = binds.unstored.clone().filter(|failure| failure.settings_at == provider.updated_at);
+        let unstored =
+            gate.binds().unstored.clone().filter(|failure| failure.settings_at == provider.updated_at);
         let earlier = unstored.or(bind_failure::find(&view, account, provider)?);
         if let Some(failure) = &earlier
             && failure.prevents(url, self.now(&view), purpose == Purpose::Request)
@@ -62,33 +101,27 @@ impl App {
             return Err(Step::Bind.fault(describe_pause(failure)).into());
         }
 
-        let is_trusted = binds
-            .accepted
-            .is_some_and(|(settings, at)| settings == provider.updated_at && at.elapsed() < TRUSTED_FOR);
-        let turn = (!is_trusted || earlier.is_some()).then_some(binds);
         let result = connection.bind(dn, password.expose()).await?;
-        let is_accepted = result.code == ResultCode::SUCCESS;
-        if is_accepted && turn.is_none() {
+        if result.code == ResultCode::SUCCESS {
+            gate.binds().accepted = Some((provider.updated_at, Instant::now()));
+            if earlier.is_some_and(|failure| failure.affects(url)) {
+                gate.binds().unstored = None;
+                self.record_service_bind((account, provider), url, None).await;
+            }
             return Ok(());
         }
 
-        let detail = Step::Bind.fault(format!("for {dn}, {}", describe(&result))).detail;
-        let mut binds = match turn {
-            Some(binds) => binds,
-            None => memory.bind_gate.0.lock().await,
-        };
-        binds.accepted = is_accepted.then(|| (provider.updated_at, Instant::now()));
-        if is_wrong_password(&result) {
-            let is_stored = self.record_service_bind((account, provider), url, Some(&detail)).await;
-            binds.unstored =
-                (!is_stored).then(|| BindFailure::after(earlier, provider, url, self.now(&view), &detail));
-        } else if is_accepted
-            && earlier.is_some_and(|failure| failure.urls.len() > 1 || failure.urls.contains(url))
-        {
-            binds.unstored = None;
-            self.record_service_bind((account, provider), url, None).await;
+        let fault = Step::Bind.fault(format!("for {dn}, {}", describe(&result)));
+        gate.binds().accepted = None;
+        // Active Directory does not count the attempts of a locked or disabled account.
+        if Bound::of(&result) == Some(Bound::Wrong) {
+            gate.binds().unstored =
+                Some(BindFailure::after(earlier, provider, url, self.now(&view), &fault.detail));
+            if self.record_service_bind((account, provider), url, Some(&fault.detail)).await {
+                gate.binds().unstored = None;
+            }
         }
-        if is_accepted { Ok(()) } else { Err(Step::Bind.fault(detail).into()) }
+        Err(fault.into())
     }
 
     /// Returns whether it is stored.
@@ -107,11 +140,6 @@ impl App {
         self.level().is_ok_and(|level| level >= level::DOMAIN_CONTROLLERS)
             && self.execute_as_system(account, Action::LdapSource(command)).await.is_ok()
     }
-}
-
-/// Active Directory has the same result for a locked or disabled account, which it does not count.
-fn is_wrong_password(result: &LdapResult) -> bool {
-    Bound::of(result) == Some(Bound::Wrong)
 }
 
 /// It comes first, because a fault is shortened.

@@ -66,9 +66,9 @@ impl App {
         let mut result = Ok(Verdict::Unknown);
         let mut is_domain_down = false;
         let mut failed = Vec::new();
-        for Route { provider, lookup, is_home } in self.route_login(view, *account, login)? {
+        for Route { provider, lookup } in self.route_login(view, *account, login)? {
             // These would be guesses while the provider that comes first cannot be asked.
-            let is_guess = (is_domain_down && !is_home) || (lookup == Lookup::ImplicitUpn && result.is_err());
+            let is_guess = is_domain_down || (lookup == Lookup::ImplicitUpn && result.is_err());
             if is_guess || failed.contains(&provider.value.uid) {
                 continue;
             }
@@ -210,6 +210,8 @@ impl<'s> SignIn<'s> {
         }
 
         Ok(Some(match enabled.as_slice() {
+            // Somebody who has moved to another domain may have kept it as her email address.
+            [] if lookup == Lookup::ExplicitUpn => return Ok(None),
             [] if is_complete => Verdict::Unknown,
             [Ok(person)] if is_complete => {
                 self.check_password_version(person)?;
@@ -242,7 +244,8 @@ impl<'s> SignIn<'s> {
                     if let Some(id) =
                         self.writer.read(|rows| ldap::find_user(rows, account, uid, &subject))?
                     {
-                        self.disable_missing(id).await?;
+                        self.writer.disable_user(id, 0).await?;
+                        self.flush().await?;
                     }
                 }
                 Ok(_) | Err(_) => others.push(entry),

@@ -217,22 +217,22 @@ impl Run<'_> {
             return Ok(missing);
         }
         for id in missing {
-            self.disable(id).await?;
+            let skip = self.writer.push(Change::MissingUser(id)).await?;
+            self.report_user(id, skip)?;
         }
         Ok(BTreeSet::new())
     }
 
     async fn disable_leaver(&mut self, id: UserId) -> Result<(), Failure> {
-        let before = self.writer.counts.users_disabled;
-        self.disable(id).await?;
-        if before < self.writer.counts.users_disabled {
+        let skip = self.writer.disable_user(id, 0).await?;
+        if skip.is_none() {
             self.name_leaver(id);
         }
-        Ok(())
+        self.report_user(id, skip)
     }
 
-    async fn disable(&mut self, id: UserId) -> Result<(), Failure> {
-        if let Some(skip) = self.writer.push(Change::MissingUser(id)).await? {
+    fn report_user(&mut self, id: UserId, skip: Option<Skip>) -> Result<(), Failure> {
+        if let Some(skip) = skip {
             let account = self.account;
             let found = self.writer.read(|rows| user::find(rows, account, id))?;
             self.report_skip(&found.map(|row| row.value.login()).unwrap_or_default(), &skip);
@@ -241,7 +241,7 @@ impl Run<'_> {
     }
 
     fn name_leaver(&mut self, id: UserId) {
-        if self.losses.disabled.len() < MAX_NAMED {
+        if self.losses.disabled.len() < MAX_NAMED && !self.losses.disabled.contains(&id) {
             self.losses.disabled.push(id);
         }
     }

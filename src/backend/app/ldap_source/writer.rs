@@ -129,6 +129,10 @@ impl<'w> Writer<'w> {
         Ok(())
     }
 
+    pub(super) fn replica(&self) -> Option<Box<Replica>> {
+        self.replica.clone().map(Box::new)
+    }
+
     pub(super) const fn has_changes(&self) -> bool {
         !self.batch.is_empty()
     }
@@ -186,6 +190,20 @@ impl<'w> Writer<'w> {
 
         let without_email = UserEntry { email: None, ..entry.clone() };
         Ok(self.push(self.user_change(person, without_email)?).await?.or(skip))
+    }
+
+    /// For an entry that is disabled, and of which nothing else is stored. `changed_at` is 0 if it is unknown.
+    pub(super) async fn disable_user(
+        &mut self,
+        user: UserId,
+        changed_at: u64,
+    ) -> Result<Option<Skip>, Failure> {
+        let change = if self.replica.is_some() {
+            Change::DisabledUser { user, changed_at }
+        } else {
+            Change::MissingUser(user)
+        };
+        self.push(change).await
     }
 
     fn user_change(&self, person: &Person, entry: UserEntry) -> Result<Change, Failure> {
@@ -320,7 +338,7 @@ impl<'w> Writer<'w> {
         }
         if !changes.is_empty() {
             let (provider, read_at) = (self.provider.value.reference(), self.read_at);
-            let action = Action::LdapSource(match self.replica.clone().map(Box::new) {
+            let action = Action::LdapSource(match self.replica() {
                 Some(replica) => LdapSourceCommand::StoreFrom { provider, read_at, replica, changes },
                 None => LdapSourceCommand::Store { provider, read_at, changes },
             });

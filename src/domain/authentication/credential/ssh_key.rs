@@ -78,8 +78,26 @@ pub(crate) fn keep_shared(attributes: &Attributes, other: &Attributes) -> Result
     }
 
     let shared = list(other);
+    retain(attributes, |key| key.is_among(&shared))
+}
+
+/// The attributes without the keys that were revoked between `before` and `after`.
+pub(crate) fn drop_revoked(
+    attributes: &Attributes,
+    before: &Attributes,
+    after: &Attributes,
+) -> Result<Attributes, Rejection> {
+    if !is_added(after, before) {
+        return Ok(attributes.clone());
+    }
+
+    let (before, after) = (list(before), list(after));
+    retain(attributes, |key| !key.is_among(&before) || key.is_among(&after))
+}
+
+fn retain(attributes: &Attributes, keeps: impl Fn(&SshKey<'_>) -> bool) -> Result<Attributes, Rejection> {
     let mut items = attributes.member(KEY).map(attributes::items).unwrap_or_default();
-    items.retain(|item| SshKey::parse(item).is_none_or(|key| key.is_among(&shared)));
+    items.retain(|item| SshKey::parse(item).is_none_or(|key| keeps(&key)));
 
     let rest = (!items.is_empty()).then(|| format!("[{}]", items.join(",")));
     attributes.with_member(KEY, rest.as_deref())

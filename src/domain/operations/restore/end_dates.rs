@@ -7,6 +7,7 @@
 
 use super::merge::{Value, Versions, decode};
 use super::revoked::{group_in, member_in, user_in};
+use crate::directory::ldap;
 use crate::end_date::{self, Expiring, Pending};
 use crate::federation::{Identity, identity};
 use crate::rows::{TableTag, encode, from_bytes, tables};
@@ -53,8 +54,10 @@ impl EndDates<'_> {
                 Ok(merged.filter(|_| !self.has_expired(of)))
             }
             KEPT_END_DATE if Expiring::from_key(rest)?.exists(self.now, self.account)? => Ok(None),
-            EXPIRY | KEPT_END_DATE => earlier(row),
-            END_DATE if self.can_expire(Expiring::from_key(rest)?)? => earlier(row),
+            EXPIRY | KEPT_END_DATE => earlier(row, decode(row.saved.as_deref())?),
+            END_DATE if self.can_expire(Expiring::from_key(rest)?)? => {
+                earlier(row, self.read_saved(Expiring::from_key(rest)?)?)
+            }
             END_DATE => Ok(None),
             END_DATE_DUE => self.index_entry(Pending::from_due_key(rest)?),
             PRINCIPAL_END_DATE => self.index_entry(Pending::from_principal_key(rest)?),
@@ -120,6 +123,16 @@ impl EndDates<'_> {
         Ok((tables::END_DATE.key(self.account, &of.key()), Some(encode(&date)?)))
     }
 
+    /// The date of the backup. One from an LDAP entry does not count: the cluster has the entry's present date.
+    fn read_saved(&self, of: Expiring) -> Result<Option<Timestamp>, Rejection> {
+        match of {
+            Expiring::User(user) if self.is_known => {
+                ldap::details::find_own_date(self.backup, self.account, user)
+            }
+            Expiring::User(_) | Expiring::Member(..) => of.stored_date(self.backup, self.account),
+        }
+    }
+
     fn has_expired(&self, of: Expiring) -> bool {
         self.is_known && of.has_expired(self.now, self.account)
     }
@@ -135,9 +148,8 @@ impl EndDates<'_> {
     }
 }
 
-fn earlier(row: &Versions) -> Result<Value, Rejection> {
+fn earlier(row: &Versions, saved: Option<Timestamp>) -> Result<Value, Rejection> {
     let current = decode::<Timestamp>(row.current.as_deref())?;
-    let saved = decode::<Timestamp>(row.saved.as_deref())?;
     current.into_iter().chain(saved).min().map(|date| encode(&date)).transpose()
 }
 

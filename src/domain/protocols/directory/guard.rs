@@ -2,19 +2,34 @@
 //!
 //! Callers check only real changes, because some clients send all fields to change one.
 
-use super::{groups, is_one, ldap, users};
+use super::{groups, is_one, ldap, posix, users};
 use crate::authority::Caller;
-use crate::user::attributes::Attributes;
-use crate::{Context, GroupId, Principal, Rejection, UserId};
+use crate::ldap::posix::values::KEYS;
+use crate::user::attributes::{self, Attributes};
+use crate::{Context, GroupId, Principal, Rejection, UserId, level};
 
 /// For a change of the names or the email address of a user.
 pub(crate) fn user(context: &Context<'_>, id: UserId) -> Result<(), Rejection> {
     users::managed(context.rows, context.account, id)?.map_or(Ok(()), |_| Err(Rejection::ManagedElsewhere))
 }
 
-/// For a change of the attributes of a user.
+/// For a change of the attributes of a user. Those that the directory does not write stay editable.
 pub(crate) fn attributes(context: &Context<'_>, id: UserId, new: &Attributes) -> Result<(), Rejection> {
-    if ldap::details::may_edit_attributes(context, id, new)? { Ok(()) } else { user(context, id) }
+    let (rows, account) = (&*context.rows, context.account);
+    let directory = super::of_user(rows, account, id)?.filter(|_| context.level >= level::DOMAIN_CONTROLLERS);
+    let Some(directory) = directory else { return user(context, id) };
+
+    let mapped = directory.ldap_provider().map(|uid| ldap::options::of(rows, account, uid)).transpose()?;
+    let writes_posix = posix::is_allowed(rows, account, directory.id);
+    let is_managed = |key: &str| match &mapped {
+        Some(options) => options.user_attributes.contains_key(key),
+        None => writes_posix || !KEYS.contains(&key),
+    };
+
+    let stored = attributes::of(rows, account, id)?;
+    let [before, after] = [&stored, new]
+        .map(|all| Vec::from_iter(all.members().into_iter().filter(|(key, _)| is_managed(key))));
+    if before == after { Ok(()) } else { Err(Rejection::ManagedElsewhere) }
 }
 
 /// For a change of the name or the members of a group.

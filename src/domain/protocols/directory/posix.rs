@@ -41,17 +41,12 @@ pub(super) fn restrict(
         return Ok(wanted.clone());
     }
 
-    let may_write =
-        directory.ldap_provider().is_some() || is_allowed(context.rows, context.account, directory.id);
-    // A takeover may have revoked the keys since `before`.
-    let repeats_keys = wanted.member(ssh_key::KEY) == before.member(ssh_key::KEY);
     let stored = attributes::of(context.rows, context.account, user)?;
-
-    let mut restricted = wanted.clone();
-    for key in KEYS {
-        if !may_write || (key == ssh_key::KEY && repeats_keys) {
-            restricted = restricted.with_member(key, stored.member(key))?;
-        }
+    if directory.ldap_provider().is_some() || is_allowed(context.rows, context.account, directory.id) {
+        // A takeover may have revoked keys since `before`.
+        return ssh_key::drop_revoked(wanted, before, &stored);
     }
-    Ok(restricted)
+
+    KEYS.into_iter()
+        .try_fold(wanted.clone(), |restricted, key| restricted.with_member(key, stored.member(key)))
 }

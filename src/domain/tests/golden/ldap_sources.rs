@@ -63,7 +63,12 @@ pub(super) fn commands() -> Vec<LdapSourceCommand> {
             provider: reference(),
             subject: ExternalName::parse("id", "7").unwrap(),
         },
-        LdapSourceCommand::RecordPasswordChange { provider: reference(), user: user(), version: 300 },
+        LdapSourceCommand::RecordPasswordChange {
+            provider: reference(),
+            user: user(),
+            version: 300,
+            replica: Some(Box::new(replica())),
+        },
     ]
 }
 
@@ -94,6 +99,7 @@ pub(super) fn changes() -> Vec<Change> {
         Change::RemoveMembers { group: group(), users: vec![user()] },
         Change::UserWithDetails { new_id: user(), entry, details },
         Change::Agreement(vec![text("7")]),
+        Change::DisabledUser { user: user(), changed_at: 300 },
     ]
 }
 

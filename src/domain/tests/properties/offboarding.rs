@@ -139,6 +139,7 @@ fn ended_by_ldap(world: &World, provider: ProviderUid, change: &Change) -> Vec<A
         | Change::RetireGroup(_)
         | Change::UserWithDetails { .. }
         | Change::Agreement(_)
+        | Change::DisabledUser { .. }
         | Change::AddMembers { .. } => Vec::new(),
     }
 }

@@ -119,7 +119,7 @@ fn set_level(world: &mut World, level: u32) {
 }
 
 #[test]
-fn a_uid_is_served_for_its_first_holder_until_she_gives_it_up() {
+fn a_uid_is_served_for_its_first_holder_and_passes_to_nobody_who_waits() {
     let mut world = company();
     set(&mut world, CLEO, r#"{"uidNumber":20001}"#);
     set(&mut world, BEN, r#"{"uidNumber":"20001"}"#);
@@ -128,6 +128,14 @@ fn a_uid_is_served_for_its_first_holder_until_she_gives_it_up() {
     assert_eq!(uids(&world), [None, None, Some(20_001)]);
 
     set(&mut world, CLEO, r#"{"uidNumber":999}"#);
+    assert_eq!(uids(&world), [None; 3]);
+    set(&mut world, CLEO, r#"{"uidNumber":20001}"#);
+    assert_eq!(uids(&world), [None, None, Some(20_001)]);
+
+    for n in [CLEO, ANN, BEN] {
+        set(&mut world, n, "{}");
+    }
+    set(&mut world, BEN, r#"{"uidNumber":20001}"#);
     assert_eq!(uids(&world), [None, Some(20_001), None]);
 }
 
@@ -219,11 +227,12 @@ fn a_promotion_revokes_the_key_that_a_lesser_administrator_has_set() {
     try_set(&mut world, DESK, ANN, &with_keys(&[NEW_KEY])).unwrap();
     try_set(&mut world, DESK, CLEO, r#"{"loginShell":"/bin/zsh"}"#).unwrap();
     set(&mut world, BEN, &with_keys(&[OLD_KEY]));
+    assert!(origin::authors_of(&world.rows, account(0), user(ANN)).unwrap().unwrap().has_secret);
     assert_eq!(origin::authors_of(&world.rows, account(0), user(CLEO)), Ok(None));
 
     for n in [ANN, BEN] {
         let promotion = Action::AssignRole { principal: Principal::User(user(n)), role: role(0) };
-        world.must(account(0), &signed_in(ADMIN), promotion);
+        world.must(account(0), &Actor::System, promotion);
     }
     assert_eq!(attributes::of(&world.rows, account(0), user(ANN)).unwrap().as_str(), r#"{"team":"ops"}"#);
     assert_eq!(keys(&world, BEN), [OLD_KEY]);

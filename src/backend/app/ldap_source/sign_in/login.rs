@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `name` | the provider of the user with that name, or else each provider |
 //! | `DOMAIN\name` | each provider, for entries in that domain only |
-//! | `name@suffix` | providers of the domain `suffix`, for that UPN; then as for `name`, also for email addresses; then providers of that domain, for `name` |
+//! | `name@suffix` | unless a user has that address, providers of the domain `suffix`, for that UPN; then as for `name`, also for email addresses; then providers of that domain, for `name` |
 //!
 //! The last is the implicit UPN, which every account has. As in Windows, somebody's explicit one comes first.
 
@@ -25,8 +25,6 @@ use crate::domain::{AccountId, Rejection, Stored, account, user};
 pub(super) struct Route {
     pub(super) provider: Stored<Provider>,
     pub(super) lookup: Lookup,
-    /// Whether it manages the user who has this login here.
-    pub(super) is_home: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,15 +84,11 @@ impl App {
             for row in &all {
                 let is_named = row.value.ldap().is_some_and(|ldap| may_contain(ldap, &suffix));
                 let is_asked = match lookup {
-                    Lookup::ExplicitUpn => is_named && all.len() > 1 && !is_home(row),
+                    Lookup::ExplicitUpn => is_named && all.len() > 1 && manager.is_none(),
                     Lookup::Usual => manager.is_none() || is_home(row),
                     Lookup::ImplicitUpn => is_named,
                 };
-                routes.extend(is_asked.then(|| Route {
-                    provider: row.clone(),
-                    lookup,
-                    is_home: is_home(row),
-                }));
+                routes.extend(is_asked.then(|| Route { provider: row.clone(), lookup }));
             }
         }
         Ok(routes)

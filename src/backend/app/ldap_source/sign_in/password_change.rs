@@ -132,19 +132,20 @@ impl App {
             loop {
                 let mut sign_in = SignIn::begin(self, (account, &provider), &mut servers, request).await?;
                 let outcome = sign_in.change_password(user, &subject, change).await;
+                let replica = sign_in.writer.replica();
                 sign_in.finish().await;
                 if let Some(outcome) = servers.settle(outcome)? {
-                    return Ok(outcome);
+                    return Ok((outcome, replica));
                 }
             }
         };
-        let version = match Box::pin(changing).await {
-            Ok(outcome) => outcome?,
+        let (version, replica) = match Box::pin(changing).await {
+            Ok((outcome, replica)) => (outcome?, replica),
             Err(error) => return Err(self.ldap_failure((account, &holder), error, request).await),
         };
 
         let provider = holder.reference();
-        Ok(Action::LdapSource(LdapSourceCommand::RecordPasswordChange { provider, user, version }))
+        Ok(Action::LdapSource(LdapSourceCommand::RecordPasswordChange { provider, user, version, replica }))
     }
 }
 
@@ -204,6 +205,8 @@ impl SignIn<'_> {
             return Err(self.explain_rejection(person, change, &result).await);
         }
 
+        // The password is new, whatever cannot be read now.
+        self.writer.update_position(&mut self.server, &self.info).await.unwrap_or_default();
         let state = self.server.read_password_state(&person.dn).await.unwrap_or_default();
         Ok(state.version.unwrap_or(UserEntry::UNKNOWN_PASSWORD))
     }

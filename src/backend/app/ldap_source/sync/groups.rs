@@ -9,7 +9,7 @@ use super::Run;
 use super::listing::Listing;
 use crate::app::Failure;
 use crate::app::scans::Scans;
-use crate::domain::directory::ldap::sync::{MAX_NAMED, State};
+use crate::domain::directory::ldap::sync::{MAX_NAMED, MAX_UNHELD, State};
 use crate::domain::directory::ldap::{self, Change, Skip};
 use crate::domain::{AccountId, GroupId, Principal, UserId, group};
 
@@ -122,7 +122,7 @@ impl Run<'_> {
 
         differing.extend(removals.iter().flat_map(|removal| &removal.users));
         for (person, user) in listing.people.iter().zip(users) {
-            if user.is_none_or(|id| differing.contains(&id)) {
+            if user.is_none_or(|id| differing.contains(&id) && !person.entry.is_disabled) {
                 self.disputed.insert(person.entry.subject.to_string());
             }
             consume_budget().await;
@@ -147,15 +147,20 @@ impl Run<'_> {
             .collect();
 
         removals.retain(|removal| !removal.is_gone || self.report.state != State::Held);
-        let lost =
-            removals.iter().flat_map(|removal| &removal.users).filter(|user| enabled.contains(user)).count();
+        let count = |removal: &Removal| removal.users.iter().filter(|user| enabled.contains(user)).count();
+        let lost = removals.iter().map(count).sum();
         let is_held = self.mode.holds(lost, memberships);
         if is_held {
             self.holds.push(format!("{lost} of {memberships} memberships would be removed."));
         }
+        // One person's removal from a small group does not wait for the mistake in a large one.
+        let scattered = removals.iter().map(count).filter(|count| *count <= MAX_UNHELD).sum();
+        let holds_all = self.mode.holds(scattered, memberships);
 
-        for Removal { group, mut users, .. } in removals {
-            users.retain(|user| !is_held || !enabled.contains(user));
+        for removal in removals {
+            let waits = holds_all || (is_held && count(&removal) > MAX_UNHELD);
+            let Removal { group, mut users, .. } = removal;
+            users.retain(|user| !waits || !enabled.contains(user));
             if let Some(skip) = self.writer.remove_members(group, &users).await? {
                 let account = self.account;
                 let found = self.writer.read(|rows| group::find(rows, account, group))?;

@@ -46,13 +46,17 @@ impl BindFailure {
         Self { settings_at: provider.updated_at, urls, attempts, last_at: now, detail: detail.to_owned() }
     }
 
-    /// Whether the password must not be sent to this URL. One server may be broken, but two mean that the password is wrong.
-    pub fn prevents(&self, url: &LdapUrl, now: Timestamp, is_requested: bool) -> bool {
-        let is_affected = self.urls.len() > 1 || self.urls.contains(url);
-        is_affected && now < self.retry_at() && !(is_requested && self.attempts < PROMPT_ATTEMPTS)
+    /// One server may be broken, but two mean that the password is wrong.
+    pub fn affects(&self, url: &LdapUrl) -> bool {
+        self.urls.len() > 1 || self.urls.contains(url)
     }
 
-    pub fn retry_at(&self) -> Timestamp {
+    /// Whether the password must not be sent to this URL.
+    pub fn prevents(&self, url: &LdapUrl, now: Timestamp, is_requested: bool) -> bool {
+        self.affects(url) && now < self.retry_at() && !(is_requested && self.attempts < PROMPT_ATTEMPTS)
+    }
+
+    fn retry_at(&self) -> Timestamp {
         let minutes = match self.attempts.checked_sub(2) {
             None => FIRST_PAUSE_MINUTES,
             Some(further) => SECOND_PAUSE_MINUTES.saturating_mul(2_u64.saturating_pow(further)),

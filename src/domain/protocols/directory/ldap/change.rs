@@ -48,6 +48,11 @@ pub enum Change {
     },
     /// The server shows these users and groups exactly as they are stored: see [`super::replica`].
     Agreement(Vec<ExternalName>),
+    /// Disables a user whose entry says so, but is unusable or no longer matches the settings.
+    DisabledUser {
+        user: UserId,
+        changed_at: u64,
+    },
 }
 
 /// What changes have done.
@@ -125,13 +130,15 @@ impl Change {
         matches!(
             self,
             Self::MissingUser(_)
+                | Self::DisabledUser { .. }
                 | Self::User { entry: UserEntry { is_disabled: true, .. }, .. }
                 | Self::UserWithDetails { entry: UserEntry { is_disabled: true, .. }, .. }
         )
     }
 
     pub(super) const fn level(&self) -> u32 {
-        let is_newer = matches!(self, Self::UserWithDetails { .. } | Self::Agreement(_));
+        let is_newer =
+            matches!(self, Self::UserWithDetails { .. } | Self::Agreement(_) | Self::DisabledUser { .. });
         if is_newer { level::DOMAIN_CONTROLLERS } else { level::LDAP_SOURCES }
     }
 
@@ -158,7 +165,10 @@ impl Change {
                 }
                 Ok(outcome)
             }
-            Self::MissingUser(user) => users::disable_missing(context, source, *user),
+            Self::MissingUser(user) => users::disable(context, source, *user, None),
+            Self::DisabledUser { user, changed_at } => {
+                users::disable(context, source, *user, Some(*changed_at))
+            }
             Self::Group { new_id, entry } => groups::store(context, source, *new_id, entry),
             Self::RetireGroup(group) => groups::retire(context, source, *group),
             Self::AddMembers { group, users } => {

@@ -84,6 +84,7 @@ pub enum LdapSourceCommand {
         provider: ProviderRef,
         user: UserId,
         version: u64,
+        replica: Option<Box<Replica>>,
     },
 }
 
@@ -176,8 +177,8 @@ impl Rule for LdapSourceCommand {
             }
             Self::AcquireBindLease { subject, .. } => password::acquire_lease(context, provider.uid, subject),
             Self::ReleaseBindLease { subject, .. } => password::release_lease(context, provider.uid, subject),
-            Self::RecordPasswordChange { user, version, .. } => {
-                password::record_change(context, provider, *user, *version)
+            Self::RecordPasswordChange { user, version, replica, .. } => {
+                password::record_change(context, provider, *user, *version, replica.as_deref())
             }
         }
     }

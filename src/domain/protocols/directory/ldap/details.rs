@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CAUSE, options, provider_of};
+use super::CAUSE;
 use crate::directory::{leavers, users};
 use crate::end_date::{self, Expiring};
 use crate::rows::tables;
-use crate::user::attributes::{self, Attributes};
-use crate::{AccountId, Context, Principal, Read, Rejection, Timestamp, UserId, audit, level, user};
+use crate::user::attributes::Attributes;
+use crate::{AccountId, Context, Principal, Read, Rejection, Timestamp, UserId, audit, user};
 
 /// What a node has read about a person besides the [`UserEntry`](super::UserEntry).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,25 +66,6 @@ impl UserDetails {
     }
 }
 
-/// Whether others may give a managed user these attributes: only those that an LDAP provider does not map may differ.
-pub(crate) fn may_edit_attributes(
-    context: &Context<'_>,
-    id: UserId,
-    new: &Attributes,
-) -> Result<bool, Rejection> {
-    let (rows, account) = (&*context.rows, context.account);
-    let provider = provider_of(rows, account, id)?.filter(|_| context.level >= level::DOMAIN_CONTROLLERS);
-    let Some(provider) = provider else { return Ok(false) };
-
-    let map = options::of(rows, account, provider.uid)?.user_attributes;
-    let stored = attributes::of(rows, account, id)?;
-    let [before, after] = [&stored, new].map(|all| {
-        let mapped = all.members().into_iter().filter(|(key, _)| map.contains_key(*key));
-        mapped.collect::<Vec<_>>()
-    });
-    Ok(before == after)
-}
-
 /// Makes the earlier of the entry's and an administrator's date the user's end date. Returns whether anything changed.
 pub(super) fn follow_expiry(
     context: &mut Context<'_>,
@@ -103,7 +84,7 @@ pub(super) fn follow_expiry(
     }
 
     let stored = Expiring::User(id).stored_date(rows, account)?;
-    let own = find_in_force(rows, account, id, stored)?.map_or(stored, |row| row.displaced);
+    let own = find_own_date(rows, account, id)?;
     let row = date
         .filter(|date| own.is_none_or(|own| *date < own))
         .map(|date| DirectoryEndDate { date, displaced: own });
@@ -147,6 +128,21 @@ pub(crate) fn user_deleted(context: &mut Context<'_>, id: UserId) -> Result<(), 
 /// From now on, the user's end date counts as an administrator's.
 pub(crate) fn forget(context: &mut Context<'_>, id: UserId) -> Result<(), Rejection> {
     tables::LDAP_END_DATE.set(context.rows, context.account, id.uuid().as_bytes(), None)
+}
+
+/// The end date that the user would have without her entry.
+pub(crate) fn find_own_date(
+    rows: &dyn Read,
+    account: AccountId,
+    id: UserId,
+) -> Result<Option<Timestamp>, Rejection> {
+    let stored = Expiring::User(id).stored_date(rows, account)?;
+    Ok(find_in_force(rows, account, id, stored)?.map_or(stored, |row| row.displaced))
+}
+
+/// Whether the user's end date comes from her entry.
+pub fn has_expiry(rows: &dyn Read, account: AccountId, id: UserId) -> bool {
+    tables::LDAP_END_DATE.has(rows, account, id.uuid().as_bytes())
 }
 
 /// The row, unless an administrator or a restore has replaced its date.

@@ -122,7 +122,8 @@ pub(super) fn add_members(
         }
         if !is_trusted_for(context, source, *user)? {
             let is_member = group::is_member(context.rows, context.account, group, &Principal::User(*user));
-            outcome.skip = outcome.skip.or((!is_member).then_some(Skip::MayBeOutdated));
+            outcome.skip =
+                outcome.skip.or((!is_member && !is_leaver(context, *user)?).then_some(Skip::MayBeOutdated));
             continue;
         }
         match group::add_member(context, group, &Principal::User(*user)) {
@@ -154,7 +155,7 @@ pub(super) fn remove_members(
         if !group::is_member(context.rows, context.account, group, &Principal::User(*user)) {
             continue;
         }
-        if is_trusted_for(context, source, *user)? {
+        if is_trusted_for(context, source, *user)? || is_leaver(context, *user)? {
             group::remove(context, group, &Principal::User(*user))?;
             record(context, source, "group.remove-member", group, *user)?;
             outcome.counts.members_removed += 1;
@@ -217,6 +218,11 @@ fn finish(
     Ok(outcome)
 }
 
+/// A leaver's groups give no access, so they never hold a sync.
+fn is_leaver(context: &Context<'_>, user: UserId) -> Result<bool, Rejection> {
+    Ok(users::disabled_by(context.rows, context.account, user)?.is_some())
+}
+
 /// A membership counts as part of its user's state.
 fn is_trusted_for(context: &Context<'_>, source: &Source<'_>, user: UserId) -> Result<bool, Rejection> {
     let subject = subject_of(context.rows, context.account, source.provider.uid, user)?;
@@ -230,7 +236,9 @@ fn record(
     group: GroupId,
     user: UserId,
 ) -> Result<(), Rejection> {
-    if let Some(subject) = subject_of(context.rows, context.account, source.provider.uid, user)? {
+    if let Some(subject) = subject_of(context.rows, context.account, source.provider.uid, user)?
+        && source.is_trusted(context, &subject)?
+    {
         source.record_change(context, &subject, None)?;
     }
     audit::append_beside(

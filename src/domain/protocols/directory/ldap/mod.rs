@@ -28,7 +28,7 @@ mod users;
 
 pub use change::{Change, Counts, MAX_CHANGES, MAX_MEMBERS, Outcome, Rehearsal, Skip};
 pub use command::LdapSourceCommand;
-pub use details::{Expiry, UserDetails};
+pub use details::{Expiry, UserDetails, has_expiry};
 pub use groups::{GroupEntry, find_group, linked_groups};
 pub use options::{LdapOptions, MappedAttribute};
 pub use password::Restriction;

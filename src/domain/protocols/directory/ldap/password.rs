@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::change::Source;
+use super::replica::Replica;
 use super::{UserEntry, subject_of};
 use crate::credential::{self, Bounds, Cause};
 use crate::directory::ExternalName;
@@ -117,8 +119,16 @@ pub(super) fn record_change(
     provider: &Provider,
     user: UserId,
     version: u64,
+    replica: Option<&Replica>,
 ) -> Result<Reply, Rejection> {
-    subject_of(context.rows, context.account, provider.uid, user)?.ok_or(Rejection::BadCredentials)?;
+    let subject =
+        subject_of(context.rows, context.account, provider.uid, user)?.ok_or(Rejection::BadCredentials)?;
+
+    // Other controllers still show the first password, which must not pass for a reset.
+    let source = Source::new(context.rows, context.account, provider, (context.at, replica))?;
+    if source.is_trusted(context, &subject)? {
+        source.record_change(context, &subject, None)?;
+    }
     if ![UserEntry::UNKNOWN_PASSWORD, UserEntry::TEMPORARY_PASSWORD].contains(&version) {
         tables::LDAP_PASSWORD_VERSION.put(context.rows, context.account, user.uuid().as_bytes(), &version)?;
     }

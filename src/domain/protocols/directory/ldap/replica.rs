@@ -5,8 +5,10 @@
 //!
 //! | case | result |
 //! |---|---|
-//! | there is no evidence, or the server is one of those | current |
+//! | there is no evidence | current |
 //! | its replication metadata says that it has received all that the first of them had | current |
+//! | it has such metadata, but no ID of its own, so that a URL may lead to several servers | it may lag |
+//! | it is one of those servers | current |
 //! | it has the database of one of them, whose URL the provider no longer lists | current |
 //! | otherwise | it may lag |
 //!
@@ -56,7 +58,7 @@ pub struct Counter {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Evidence {
     pub(crate) shown_by: Vec<ReplicaId>,
-    /// That of the first of them.
+    /// What a server must have received in order to know that state.
     pub(crate) position: Vec<Counter>,
     /// The [`UserDetails::changed_at`](super::UserDetails) of the entry that has last enabled the user again.
     pub(crate) enabled_at: u64,
@@ -84,7 +86,7 @@ impl Replica {
         (account, provider): (AccountId, &Provider),
         subject: &ExternalName,
     ) -> Result<bool, Rejection> {
-        Ok(find(rows, account, provider.uid, subject)?.is_none_or(|row| self.knows(provider, &row.value)))
+        Ok(find(rows, account, provider.uid, subject)?.is_none_or(|row| self.knows(provider, &row)))
     }
 
     /// Whether [`Change::Agreement`](super::Change) would store anything for this entry.
@@ -95,22 +97,32 @@ impl Replica {
         subject: &ExternalName,
     ) -> Result<bool, Rejection> {
         // What was stored during the reading is not what the server agrees with.
-        let is_lacking =
-            |row: Stored<Evidence>| row.revision <= self.revision && !self.knows(provider, &row.value);
+        let is_lacking = |row: Stored<Evidence>| row.revision <= self.revision && !self.knows(provider, &row);
         Ok(find(rows, account, provider.uid, subject)?.is_none_or(is_lacking))
     }
 
-    fn knows(&self, provider: &Provider, evidence: &Evidence) -> bool {
+    fn knows(&self, provider: &Provider, row: &Stored<Evidence>) -> bool {
+        let Evidence { shown_by, position, .. } = &row.value;
         let has_received = |wanted: &Counter| {
             self.received.iter().any(|own| own.origin == wanted.origin && own.number >= wanted.number)
         };
+        if !position.is_empty() && position.iter().all(has_received) {
+            return true;
+        }
+        // The position of this very reading can be ahead of what the server had received when it began.
+        if self.is_anonymous() && !position.is_empty() {
+            return self.revision < row.revision && shown_by.contains(&self.id);
+        }
+
         let is_former_url = |id: &ReplicaId| {
             id.database == self.id.database && provider.ldap().is_some_and(|ldap| !id.is_listed(ldap))
         };
+        shown_by.contains(&self.id) || shown_by.iter().any(is_former_url)
+    }
 
-        evidence.shown_by.contains(&self.id)
-            || (!evidence.position.is_empty() && evidence.position.iter().all(has_received))
-            || evidence.shown_by.iter().any(is_former_url)
+    /// Whether only its metadata tells it from other servers.
+    const fn is_anonymous(&self) -> bool {
+        self.id.database == 0 && !self.received.is_empty()
     }
 }
 
@@ -148,7 +160,7 @@ impl Source<'_> {
         Ok(changed_at != 0 && row.is_some_and(|row| changed_at < row.value.enabled_at))
     }
 
-    /// Call this after each change of the entry's user or group.
+    /// Call this after each change of the entry's user or group. The server is current for it from then on.
     pub(super) fn record_change(
         &self,
         context: &mut Context<'_>,
@@ -188,6 +200,9 @@ impl Source<'_> {
 
         let first = || Evidence { position: replica.position.clone(), ..Evidence::default() };
         let mut evidence = find(rows, account, uid, subject)?.map_or_else(first, |row| row.value);
+        if replica.is_anonymous() {
+            evidence.position.clone_from(&replica.position);
+        }
         evidence.shown_by.truncate(MAX_SHOWN_BY - 1);
         evidence.shown_by.push(replica.id);
         tables::LDAP_EVIDENCE.put(context.rows, account, &key(uid, subject), &evidence)?;

@@ -161,14 +161,12 @@ fn update_from_lagging(
     details: &UserDetails,
 ) -> Result<Outcome, Rejection> {
     let account = context.account;
-    let user = user::existing(context.rows, account, id)?;
     let mut counts = Counts::default();
-    if entry.is_disabled
-        && !source.predates_enabling(context, &entry.subject, details.changed_at)?
-        && leavers::set_active(context, source.directory.id, &user, false)?
-    {
-        source.record_change(context, &entry.subject, None)?;
-        return Ok(Counts { users_disabled: 1, ..counts }.into());
+    if entry.is_disabled {
+        let outcome = disable(context, source, id, Some(details.changed_at))?;
+        if outcome != Outcome::default() {
+            return Ok(outcome);
+        }
     }
 
     let version = entry.password_version;
@@ -178,18 +176,17 @@ fn update_from_lagging(
         counts.users_updated = follow_password(context, source, id, entry)?.into();
     }
 
+    // Nothing else about a leaver gives access, or is worth holding a sync for.
+    if leavers::find(context.rows, account, id)?.is_some() {
+        return Ok(Outcome { skip: (!entry.is_disabled).then_some(Skip::StaysDisabled), ..counts.into() });
+    }
+
     // An error discards the attempt.
     let rest = attempt(context, |context| {
         let differs = update(context, source, id, entry, details)?.has_effect();
         if differs { Err(Rejection::Misplaced(String::new())) } else { Ok(()) }
     })?;
-    let is_leaver = leavers::find(context.rows, account, id)?.is_some();
-    let skip = if is_leaver && !entry.is_disabled {
-        Some(Skip::StaysDisabled)
-    } else {
-        rest.err().map(|_| Skip::MayBeOutdated)
-    };
-    Ok(Outcome { skip, ..counts.into() })
+    Ok(Outcome { skip: rest.err().map(|_| Skip::MayBeOutdated), ..counts.into() })
 }
 
 /// Finds or creates the user of an entry that has none.
@@ -256,14 +253,18 @@ fn link(
     Ok(outcome)
 }
 
-pub(super) fn disable_missing(
+/// Disables a user whose entry is missing or disabled. Of the latter, `disabled_at` is the [`UserDetails::changed_at`].
+pub(super) fn disable(
     context: &mut Context<'_>,
     source: &Source<'_>,
     id: UserId,
+    disabled_at: Option<u64>,
 ) -> Result<Outcome, Rejection> {
     let subject = subject_of(context.rows, context.account, source.provider.uid, id)?;
     let Some(subject) = subject else { return Ok(Outcome::default()) };
-    if !source.is_trusted(context, &subject)? {
+    let is_news =
+        disabled_at.map(|at| source.predates_enabling(context, &subject, at)).transpose()? == Some(false);
+    if !is_news && !source.is_trusted(context, &subject)? {
         let is_active = leavers::find(context.rows, context.account, id)?.is_none();
         return Ok(Outcome { skip: is_active.then_some(Skip::MayBeOutdated), ..Outcome::default() });
     }

@@ -2,6 +2,10 @@
 //!
 //! The index covers all users, whether an application serves their attributes or not. So the first holder of a number is the same
 //! in every tree, and does not depend on when an application opts in.
+//!
+//! # Why a former holder can stay in the index
+//! Whoever has the same UID would inherit her files without anybody deciding that. So she keeps her place while others wait, and
+//! somebody must remove the number from them and set it again.
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -77,8 +81,8 @@ pub(crate) fn update(context: &mut Context<'_>, user: UserId, new: &Attributes) 
     index_existing(context, user)?;
 
     let before = of(context.rows, context.account, user)?;
-    let uid = claim(context, NumberKind::Uid, before.uid, read_number(new, UID_NUMBER))?;
-    let gid = claim(context, NumberKind::Gid, before.gid, read_number(new, GID_NUMBER))?;
+    let uid = claim(context, user, NumberKind::Uid, before.uid, read_number(new, UID_NUMBER))?;
+    let gid = claim(context, user, NumberKind::Gid, before.gid, read_number(new, GID_NUMBER))?;
     store(context, user, before, Claims { uid, gid })
 }
 
@@ -103,6 +107,7 @@ pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
 
 fn claim(
     context: &Context<'_>,
+    user: UserId,
     kind: NumberKind,
     before: Option<Claim>,
     number: Option<u32>,
@@ -112,8 +117,12 @@ fn claim(
         return Ok(before);
     }
 
-    // One command can set many, and a restored account may come from a cluster with more revisions.
     let first = first_holder(context.rows, context.account, (kind, number))?;
+    if let Some(own) = first.filter(|holder| holder.user == user) {
+        return Ok(Some(Claim { number, position: own.position }));
+    }
+
+    // One command can set many, and a restored account may come from a cluster with more revisions.
     let after_first = first.map_or(0, |holder| holder.position.saturating_add(1));
     Ok(Some(Claim { number, position: context.revision.max(after_first) }))
 }
@@ -127,7 +136,7 @@ fn store(context: &mut Context<'_>, user: UserId, before: Claims, after: Claims)
         [(NumberKind::Uid, before.uid, after.uid), (NumberKind::Gid, before.gid, after.gid)]
     {
         if let Some(claim) = old.filter(|_| old != new) {
-            tables::POSIX_HOLDER.delete(context.rows, context.account, &kind.key(claim, user));
+            release(context, user, kind, claim)?;
         }
         if let Some(claim) = new.filter(|_| old != new) {
             tables::POSIX_HOLDER.put(context.rows, context.account, &kind.key(claim, user), &())?;
@@ -136,6 +145,26 @@ fn store(context: &mut Context<'_>, user: UserId, before: Claims, after: Claims)
 
     let row = (after != Claims::default()).then_some(&after);
     tables::POSIX_CLAIMS.set(context.rows, context.account, user.uuid().as_bytes(), row)
+}
+
+fn release(context: &mut Context<'_>, user: UserId, kind: NumberKind, claim: Claim) -> Result<(), Rejection> {
+    let (account, number) = (context.account, claim.number);
+    let holders = list_holders(context.rows, account, (kind, number), 3)?;
+    if kind == NumberKind::Uid && matches!(holders.as_slice(), [first, _, ..] if first.user == user) {
+        return Ok(());
+    }
+    tables::POSIX_HOLDER.delete(context.rows, account, &kind.key(claim, user));
+
+    if let (NumberKind::Uid, [first, _]) = (kind, holders.as_slice())
+        && of(context.rows, account, first.user)?.uid.is_none_or(|own| own.number != number)
+    {
+        tables::POSIX_HOLDER.delete(
+            context.rows,
+            account,
+            &kind.key(Claim { number, position: first.position }, first.user),
+        );
+    }
+    Ok(())
 }
 
 impl NumberKind {

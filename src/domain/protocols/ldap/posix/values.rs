@@ -148,7 +148,9 @@ impl PosixValues<'_> {
     fn is_private_group(&self, number: u32) -> Result<bool, Rejection> {
         let owner = claims::first_holder(self.rows, self.account, (NumberKind::Uid, number))?;
         let Some(owner) = owner else { return Ok(false) };
-        if claims::of(self.rows, self.account, owner.user)?.gid.is_some() || self.uid(owner.user)?.is_none() {
+        if claims::of(self.rows, self.account, owner.user)?.gid.is_some()
+            || self.uid(owner.user)? != Some(number)
+        {
             return Ok(false);
         }
 

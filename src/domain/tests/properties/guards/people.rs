@@ -243,7 +243,9 @@ impl Company {
     }
 
     fn has_directory_password(&self, user: UserId) -> bool {
-        crate::directory::ldap::password_holder(&self.world.rows, acme(), user).unwrap().is_some()
+        let rows = &self.world.rows;
+        crate::directory::ldap::provider_of(rows, acme(), user).unwrap().is_some()
+            && crate::user::find_password(rows, acme(), user).unwrap().is_none()
     }
 
     fn perform(&mut self, visit: Visit, deed: Deed) {
@@ -261,6 +263,7 @@ impl Company {
                     provider,
                     user,
                     version,
+                    replica: None,
                 };
                 drop(self.run(&by, Action::LdapSource(record)));
                 return;

@@ -16,7 +16,7 @@ struct Controller {
 fn replica(database: usize, has: [u64; 3]) -> Replica {
     let counters: Vec<_> = (0..).zip(has).map(|(origin, number)| Counter { origin, number }).collect();
     Replica {
-        id: ReplicaId::new(&LdapUrl::parse("ldaps://dc").unwrap(), database as u64),
+        id: ReplicaId::new(&LdapUrl::parse("ldaps://dc").unwrap(), database as u64 + 1),
         position: vec![counters[database]],
         received: counters,
         revision: u64::MAX,
@@ -152,4 +152,31 @@ fn the_last_administrator_gets_no_end_date() {
 
     world.store_expiry(Expiry::At(world.now.plus(Lifetime::from_secs(100))));
     assert_eq!(world.end_date(), None);
+}
+
+#[test]
+fn behind_one_url_only_the_metadata_tells_servers_apart() {
+    let mut world = World::new(false);
+    let anonymous =
+        |has| Replica { id: ReplicaId::new(&LdapUrl::parse("ldaps://dc").unwrap(), 0), ..replica(1, has) };
+    world.store_from(anonymous([0, 5, 0]), ann(5, true));
+
+    assert_eq!(world.store_from(anonymous([0, 4, 0]), ann(1, false)), Reply::Changed(false));
+    assert_eq!(world.store_from(anonymous([0, 6, 0]), ann(6, false)), Reply::Changed(true));
+}
+
+#[test]
+fn a_server_that_may_lag_disables_a_user_whom_the_settings_exclude() {
+    let mut world = World::new(false);
+    world.store_from(replica(1, [0, 4, 0]), ann(4, true));
+    world.store_from(replica(1, [0, 5, 0]), ann(5, false));
+
+    for (change, is_active) in [
+        (Change::MissingUser(ANN), true),
+        (Change::DisabledUser { user: ANN, changed_at: 4 }, true),
+        (Change::DisabledUser { user: ANN, changed_at: 6 }, false),
+    ] {
+        world.store_from(replica(2, [0; 3]), change);
+        assert_eq!(world.user(ANN).is_active(), is_active);
+    }
 }
