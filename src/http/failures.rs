@@ -275,8 +275,7 @@ pub fn is_by_policy(problem: &Problem) -> bool {
 }
 
 /// Says where the rules for new passwords are set.
-pub const PASSWORD_RULES: &str =
-    "An administrator can change the password policy: `passwords` in PATCH /v1/accounts/{account}/settings.";
+pub const PASSWORD_RULES: &str = "An administrator can change the password policy: `passwords` in PATCH /v1/accounts/{account}/settings, or in the user's directory.";
 
 /// Lists all breaches, also in the detail, because some surfaces show nothing else.
 fn directory_password_expired(url: Option<&ProviderUrl>) -> Problem {

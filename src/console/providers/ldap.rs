@@ -398,6 +398,9 @@ impl SyncPanel {
             schedule: match (ldap.sync_minutes, poll_seconds) {
                 (0, _) => "Only on request".to_owned(),
                 (minutes, 0) => format!("Every {} minutes", grouped(minutes.into())),
+                (minutes, 1) => {
+                    format!("Every {} minutes, with a poll for changes every second", grouped(minutes.into()))
+                }
                 (minutes, seconds) => format!(
                     "Every {} minutes, with a poll for changes every {} seconds",
                     grouped(minutes.into()),

@@ -24,7 +24,16 @@ pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
 const REASONS: [(&str, &[&str]); 11] = [
-    ("It reads and writes a few rows of one provider.", &["LdapSource FinishSyncWithLosses", "LdapSource RecordBind", "LdapSource AcquireBindLease", "LdapSource ReleaseBindLease", "LdapSource ReportStale"]),
+    (
+        "It reads and writes a few rows of one provider.",
+        &[
+            "LdapSource FinishSyncWithLosses",
+            "LdapSource RecordBind",
+            "LdapSource AcquireBindLease",
+            "LdapSource ReleaseBindLease",
+            "LdapSource ReportStale",
+        ],
+    ),
     ("It reads and writes single rows.", &["Trail ConfirmRetention", "Directory AllowPosix"]),
     ("It reads at most 100 networks and 100 policies, and what one policy names.", &["AccessPolicy"]),
     ("It reads at most 200 alerts.", &["Alert"]),

@@ -94,3 +94,17 @@ async fn neither_an_acl_nor_a_restore_changes_the_end_date_of_an_entry() {
     let user = corp.get("/users/ann").await;
     assert!(user["status"] == "active" && user["expires_at"].as_str().unwrap().starts_with("2999"), "{user}");
 }
+
+#[tokio::test]
+async fn the_last_ssh_key_of_a_directory_is_removed_at_once() {
+    let corp = Corp::active_directory(1).await;
+    add_users(&corp, 8);
+    corp.server.set("user0", "sshPublicKey", &["ssh-ed25519 AAAAC3N1"]);
+    corp.change(json!({"user_attributes": {"sshPublicKey": "sshPublicKey"}})).await;
+    corp.sync(json!({})).await;
+    assert_eq!(attributes_of(&corp, "user0").await, json!({"sshPublicKey": ["ssh-ed25519 AAAAC3N1"]}));
+
+    corp.server.set("user0", "sshPublicKey", &[]);
+    corp.sign_in("user0").await.is(200);
+    assert_eq!(attributes_of(&corp, "user0").await, json!({}));
+}

@@ -131,7 +131,7 @@ check_attributes() {
   set_at dc1 ann department Finance
   set_at dc1 ann uidNumber 20001
   change_provider '{"user_attributes": {"department": "department", "uidNumber": "uidNumber", "guid": "objectGUID"}}'
-  sign_in 200 ann > /dev/null
+  run_sync | holds '.state == "done"'
   api 200 GET /users/ann/attributes | holds ". == {department: \"Finance\", uidNumber: \"20001\", guid: \"$(value_at dc1 ann objectGUID)\"}"
 
   local ranges='{"min_uid": 20000, "max_uid": 29999, "min_gid": 20000, "max_gid": 29999}' base=dc=hosts,dc=$account secret
@@ -211,8 +211,10 @@ with_forest() {
   check_service_account
 
   at dc1 user create nora "$password" --must-change-at-next-login
+  replicate dc1 dc2
   change_provider '{"change_passwords": true}'
   replace_password 204 'CORP\nora' 'Another kettle 7' > /dev/null
+  # Either controller may have got the change.
   sign_in 200 nora 'Another kettle 7' > /dev/null
   say "Forest: a newcomer changes her first password"
 }

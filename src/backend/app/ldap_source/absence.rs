@@ -12,7 +12,7 @@
 //! | otherwise | goes |
 //!
 //! What stays is reported, and holds a sync if a confirmation would remove it, unless only a few values are invalid.
-//! Nothing here keeps a user enabled.
+//! Nothing here keeps a user enabled, or keeps an SSH key.
 
 use std::collections::BTreeMap;
 
@@ -25,6 +25,7 @@ use super::groups::Group;
 use super::mapped::MappedValue;
 use super::server::Server;
 use super::{Error, Fault, shorten};
+use crate::domain::credential::ssh_key;
 use crate::domain::directory::ldap::sync::{self, MAX_UNHELD, Mode};
 use crate::domain::directory::ldap::{self, Expiry, LdapOptions, Preset, UserEntry};
 use crate::domain::directory::{self, ExternalName};
@@ -229,7 +230,8 @@ impl AbsenceCheck {
         fields.extend(user.last_name.map(|_| Field::FamilyName));
         if !options.user_attributes.is_empty() {
             let stored = attributes::of(&self.rows, self.account, user.id)?;
-            let keys = options.user_attributes.keys().enumerate();
+            // A key that may have been revoked must not stay.
+            let keys = options.user_attributes.keys().enumerate().filter(|(_, key)| *key != ssh_key::KEY);
             fields.extend(
                 keys.filter(|(_, key)| stored.member(key).is_some())
                     .map(|(position, _)| Field::Mapped(position)),

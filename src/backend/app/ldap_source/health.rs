@@ -48,6 +48,9 @@ impl App {
                 Err(Error::Cluster(failure)) => return Err(failure),
             }
         }
+        if !faults.is_empty() && !found.is_empty() {
+            faults.push("The other servers work.".to_owned());
+        }
         Ok(if faults.is_empty() { Ok(found) } else { Err(faults.join(" ")) })
     }
 
@@ -103,9 +106,14 @@ impl App {
         }
 
         let mut sentences = vec![format!("Found {found}. A dry run shows what a sync would change.")];
-        for mapped in Arc::clone(&server.options).user_attributes.values() {
-            if server.find_people(Filter::present(&mapped.name), 1).await?.is_empty() {
-                sentences.push(format!("No user has `{}`; check `user_attributes`.", mapped.name));
+        for (position, mapped) in Arc::clone(&server.options).user_attributes.values().enumerate() {
+            // A server matches an alias such as `surname`, but sends the attribute under its main name.
+            let holders = server.find_people(Filter::present(&mapped.name), 1).await?;
+            if holders.iter().flatten().all(|person| person.absent.contains(&Field::Mapped(position))) {
+                sentences.push(format!(
+                    "No user has `{}`; check `user_attributes`, and use no alias.",
+                    mapped.name
+                ));
             }
         }
         if server.options.poll_seconds > 0 && ldap.sync_minutes > 0 {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::entries::OBJECT_GUID;
+use crate::domain::credential::ssh_key;
 use crate::domain::directory::ldap::{LdapOptions, MappedAttribute};
 use crate::domain::user::attributes::{self, Attributes};
 
@@ -20,9 +21,6 @@ pub(super) enum MappedValue {
     /// The stored value stays, because it could not be read.
     Unknown,
 }
-
-/// Only one of several keys would lock their user out at random.
-const ALWAYS_A_LIST: &str = "sshPublicKey";
 
 /// One value for each key of the map, in its order.
 pub(super) fn read_values(options: &LdapOptions, entry: &Entry) -> Vec<MappedValue> {
@@ -73,7 +71,7 @@ fn read_value(key: &str, mapped: &MappedAttribute, entry: &Entry) -> MappedValue
     texts.sort();
     match texts.first() {
         None => MappedValue::Absent,
-        Some(_) if mapped.is_list || key == ALWAYS_A_LIST => {
+        Some(_) if mapped.is_list || key == ssh_key::KEY => {
             MappedValue::Present(Value::from(texts).to_string())
         }
         Some(first) => MappedValue::Present(Value::from(first.as_str()).to_string()),

@@ -20,7 +20,13 @@ const REASONS: [(&str, &[&str]); 12] = [
     ),
     ("It changes one setting of a directory. `posix_attributes` tests it.", &["Directory AllowPosix"]),
     (
-        "It stores a report about an LDAP server, or a turn at it. No guard reads those.", &["LdapSource AcquireBindLease", "LdapSource ReleaseBindLease", "LdapSource FinishSyncWithLosses", "LdapSource RecordBind"],
+        "It stores a report about an LDAP server, or a turn at it. No guard reads those.",
+        &[
+            "LdapSource AcquireBindLease",
+            "LdapSource ReleaseBindLease",
+            "LdapSource FinishSyncWithLosses",
+            "LdapSource RecordBind",
+        ],
     ),
     ("It hides or sends an alert, which no guard reads.", &["Alert", "LdapSource ReportStale"]),
     (
