@@ -290,6 +290,7 @@ pub struct IdRanges {
 
 impl IdRanges {
     /// Neither range may have 0.
+    #[must_use]
     pub const fn new(uids: RangeInclusive<u32>, gids: RangeInclusive<u32>) -> Self {
         Self { min_uid: *uids.start(), max_uid: *uids.end(), min_gid: *gids.start(), max_gid: *gids.end() }
     }

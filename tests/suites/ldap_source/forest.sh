@@ -169,9 +169,9 @@ check_second_domain() {
     id: "emea", kind: "ldap", name: "EMEA", preset: "active_directory", create: true, urls: ["ldaps://127.0.1.3"], ca_certificates: [$ca],
     bind_dn: "conclave@eu.example.com", bind_password: $password, users_base: "DC=eu,DC=example,DC=com",
     groups_base: "CN=Users,DC=eu,DC=example,DC=com"}')" > /dev/null
-  at emea user rename jsmith --upn=jane@example.org
+  at emea user rename jsmith --upn=jane@eu.example.com
 
-  for name in 'EMEA\jsmith' 'eu.example.com\jsmith' jsmith@eu.example.com jane@example.org; do
+  for name in 'EMEA\jsmith' 'eu.example.com\jsmith' jsmith@eu.example.com jane@eu.example.com; do
     id=$(me 200 "$(sign_in 200 "$name" 'Another kettle 7' | member access_token)" | jq -r .id)
     [ "$id" != "$(api 200 GET /users/jsmith | jq -r .id)" ] || die "$name is the jsmith of CORP"
   done

@@ -169,7 +169,7 @@ impl Poll<'_> {
         match known.zip(self.info.usn) {
             Some((known, current)) if known == current => {}
             Some((known, current)) if known < current => {
-                self.store_changes(at_least(USN_CHANGED, (known + 1).to_string())).await?
+                self.store_changes(at_least(USN_CHANGED, (known + 1).to_string())).await?;
             }
             Some(_) | None => {
                 let since = cursor.polled_at.map_or_else(|| self.estimate_sync_start(provider), Ok)?;

@@ -3,7 +3,7 @@
 //! | server | its position | what it has received |
 //! |---|---|---|
 //! | Active Directory | its `invocationId` and `highestCommittedUSN` | `replUpToDateVector` of the domain |
-//! | OpenLDAP | `contextCSN` of the suffix | the same |
+//! | `slapd` | `contextCSN` of the suffix | the same |
 //!
 //! A server that shows none of these is known by its URL alone.
 

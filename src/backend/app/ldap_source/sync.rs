@@ -265,7 +265,9 @@ impl Run<'_> {
                         self.provider,
                         &person.entry.subject,
                     )?;
-                    found.into_iter().for_each(|id| self.name_leaver(id));
+                    if let Some(id) = found {
+                        self.name_leaver(id);
+                    }
                 }
                 if preview != Outcome::default() || person.mapped.contains(&MappedValue::TooLarge) {
                     skipped.extend(self.writer.store_user(person).await?.map(|_| person));

@@ -71,7 +71,7 @@ impl Revoked<'_> {
             }
             USER => self.user(row, merged)?,
             USER_ATTRIBUTES if level::of(self.now)? >= level::POSIX_ATTRIBUTES => {
-                keep_shared_keys(row, merged)?
+                keep_shared_keys(row, merged.as_deref())?
             }
             USER_NAME | USER_EMAIL => self.login(table, rest, row)?,
             PASSWORD | AWAITED_PASSWORD if self.keeps_password(user_in(rest)?)? => current(),
@@ -353,8 +353,8 @@ pub(super) fn member_in(table: TableTag, key: &[u8]) -> Result<(GroupId, Princip
 }
 
 /// Like an API key, an SSH key must be on both sides: an older one was removed, and a newer one would get the rights of the backup.
-fn keep_shared_keys(row: &Versions, merged: Value) -> Result<Value, Rejection> {
-    let Some(saved) = decode::<Attributes>(merged.as_deref())? else { return Ok(None) };
+fn keep_shared_keys(row: &Versions, merged: Option<&[u8]>) -> Result<Value, Rejection> {
+    let Some(saved) = decode::<Attributes>(merged)? else { return Ok(None) };
     let current = decode::<Attributes>(row.current.as_deref())?.unwrap_or_default();
     encode(&ssh_key::keep_shared(&saved, &current)?).map(Some)
 }

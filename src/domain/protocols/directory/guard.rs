@@ -28,7 +28,7 @@ pub(crate) fn attributes(context: &Context<'_>, id: UserId, new: &Attributes) ->
 
     let stored = attributes::of(rows, account, id)?;
     let [before, after] = [&stored, new]
-        .map(|all| Vec::from_iter(all.members().into_iter().filter(|(key, _)| is_managed(key))));
+        .map(|all| all.members().into_iter().filter(|(key, _)| is_managed(key)).collect::<Vec<_>>());
     if before == after { Ok(()) } else { Err(Rejection::ManagedElsewhere) }
 }
 

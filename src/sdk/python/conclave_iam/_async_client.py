@@ -4052,7 +4052,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def get_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder", "directory_password"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[ReadOptions],
     ) -> types.MailText:
@@ -4084,8 +4084,8 @@ class AsyncClient(AsyncBaseClient):
         review starts | | `review_reminder` | an access review with open items is due in 3 days | | `test` | an
         administrator tests the delivery | | `sign_in` | somebody asks for a code to sign in with | |
         `step_up_code` | a user needs a code to add or change MFA factors on the hosted pages | |
-        `password_demanded` | an administrator requires a new password in the console | Permission:
-        `iam:settings:read`.
+        `password_demanded` | an administrator requires a new password in the console | | `directory_password` | a
+        user whose password is in an LDAP directory asks for a new one | Permission: `iam:settings:read`.
 
         `kind`: The kind of email that the template is for.
 
@@ -4152,7 +4152,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def preview_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder", "directory_password"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.TriedMailText,
         **options: Unpack[WriteOptions],
@@ -4186,7 +4186,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def reset_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder", "directory_password"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         **options: Unpack[WriteOptions],
     ) -> types.MailText:
@@ -4234,7 +4234,7 @@ class AsyncClient(AsyncBaseClient):
 
     async def set_mail_text(
         self,
-        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder"],
+        kind: Literal["new_password", "address_restored", "confirm_address", "invitation", "registration", "address_changed", "address_replaced", "password_changed", "factor_added", "factor_removed", "factors_reset", "new_recovery_codes", "recovery_code_used", "codes_locked", "sign_in_locked", "new_sign_in", "test", "sign_in", "webhook_fails", "approval_requested", "approval_pending", "approval_granted", "approval_denied", "unconfirmed_address_changed", "step_up_code", "password_demanded", "first_password", "identity_added", "app_password_created", "credentials_removed", "deactivation_overdue", "sign_in_alert", "policies_suspended", "access_requested", "access_approved", "access_not_approved", "review_started", "review_reminder", "directory_password"],
         language: Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"],
         body: types.NewMailText,
         **options: Unpack[WriteOptions],

@@ -1411,6 +1411,21 @@ class ClientAccessPatch(TypedDict):
     """Whether the client is enabled."""
 
 
+class ClientIdRanges(TypedDict):
+    """The numbers that are served from attributes: 1 to 2147483647, both bounds included. Leave out those of the
+    hosts' own users and groups.
+    """
+
+    max_gid: int
+    """The highest `gidNumber`."""
+    max_uid: int
+    """The highest `uidNumber`."""
+    min_gid: int
+    """The lowest `gidNumber`."""
+    min_uid: int
+    """The lowest `uidNumber`."""
+
+
 class ClientLdap(TypedDict):
     """A read-only LDAP tree of the users that `access` admits, and of their shared groups."""
 
@@ -1418,6 +1433,10 @@ class ClientLdap(TypedDict):
     """The base DN of the tree. It cannot be chosen: a request may send it back, and it is ignored."""
     posix: NotRequired[bool | None]
     """Whether users and groups have the attributes of `posixAccount` and `posixGroup`. Default: `false`."""
+    user_attributes: NotRequired[ClientIdRanges | None]
+    """Serves `uidNumber`, `gidNumber`, `homeDirectory`, `loginShell` and `sshPublicKey` from the attributes of
+    users, with numbers in these ranges. It requires `posix`. `null` turns it off.
+    """
 
 
 class ClientPage(TypedDict):
@@ -1974,6 +1993,8 @@ class Directory(TypedDict):
     """The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts."""
     passwords: bool
     """Whether the directory sets passwords. If not, those that it sends are ignored."""
+    posix_attributes: NotRequired[bool]
+    """Whether the directory writes the POSIX attributes and SSH keys of its users. Only shown if it does."""
     provider: NotRequired[str | None]
     """The ID of the identity provider at which its users sign in, or `null`."""
     trusted_domains: list[str]
@@ -2000,6 +2021,10 @@ class DirectoryPatch(TypedDict):
     """The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts."""
     passwords: NotRequired[bool | None]
     """Whether the directory sets passwords."""
+    posix_attributes: NotRequired[bool | None]
+    """Whether the directory writes the POSIX attributes and SSH keys of its users. Turning it off keeps the stored
+    values.
+    """
     provider: NotRequired[str | None]
     """The ID of the identity provider at which its users sign in."""
     trusted_domains: NotRequired[list[str] | None]
@@ -2440,6 +2465,8 @@ class IdentityProvider(TypedDict):
     """For LDAP: the trusted certificate authorities, in PEM format. If there are none, those of the system."""
     certificates: NotRequired[list[str]]
     """For SAML: its signing certificates, in PEM format."""
+    change_passwords: NotRequired[bool]
+    """For LDAP: whether users can change an expired or first password on the sign-in page."""
     client_id: NotRequired[str]
     """The client ID at the provider."""
     create: bool
@@ -2460,6 +2487,8 @@ class IdentityProvider(TypedDict):
     """Enforce SSO: whether its users can sign in only there."""
     exempt_emails: list[str]
     """With `exclusive`: the email addresses of users who may sign in in any way."""
+    follow_all_nesting: NotRequired[bool]
+    """For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count."""
     groups: NotRequired[IdentityProviderGroups]
     """The groups whose memberships follow a claim."""
     groups_base: NotRequired[str]
@@ -2480,12 +2509,18 @@ class IdentityProvider(TypedDict):
     """The last failed sign-in. It does not change the `ETag`."""
     link: str
     """How an identity is linked to the user with its email address: `confirm`, `verified-email` or `never`."""
+    max_sync_age_minutes: NotRequired[int]
+    """For LDAP: the age of the last complete sync from which its users cannot refresh tokens, or 0 for no limit."""
     metadata_url: NotRequired[str]
     """For SAML: the URL from which its certificates are refreshed daily."""
     migrate_passwords: NotRequired[bool]
     """For LDAP: whether a correct password becomes the user's own."""
     name: str
     """The name on the sign-in page."""
+    password_url: NotRequired[str]
+    """For LDAP: the URL at which users reset or change their password."""
+    poll_seconds: NotRequired[int]
+    """For LDAP: the seconds between polls for changed users, or 0 for none."""
     preset: NotRequired[str]
     """For LDAP: `openldap` or `active_directory`."""
     redirect_uri: NotRequired[str]
@@ -2518,6 +2553,8 @@ class IdentityProvider(TypedDict):
     """When it was last changed (RFC 3339)."""
     urls: NotRequired[list[str]]
     """For LDAP: the URLs of the servers."""
+    user_attributes: NotRequired[dict[str, str]]
+    """For LDAP: the LDAP attribute for each key in the user's attributes, with `[]` after it for a list."""
     users_base: NotRequired[str]
     """For LDAP: the DN below which users are."""
     users_filter: NotRequired[str]
@@ -2583,6 +2620,10 @@ class IdentityProviderSettings(TypedDict):
     """For LDAP: the certificate authorities to trust instead of those of the system, in PEM format."""
     certificates: NotRequired[list[str] | None]
     """For SAML: 1 to 10 signing certificates, as PEM or base64."""
+    change_passwords: NotRequired[bool | None]
+    """For Active Directory: whether users can change an expired or first password on the sign-in page. Default:
+    `false`.
+    """
     client_id: NotRequired[str | None]
     """The client ID at the provider. Required with OAuth. For Apple: the Services ID."""
     client_secret: NotRequired[str | None]
@@ -2610,6 +2651,10 @@ class IdentityProviderSettings(TypedDict):
     """Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`."""
     exempt_emails: NotRequired[list[str] | None]
     """With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP."""
+    follow_all_nesting: NotRequired[bool | None]
+    """For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count. Default:
+    `false`.
+    """
     groups: NotRequired[IdentityProviderGroups | None]
     """The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`."""
     groups_base: NotRequired[str | None]
@@ -2633,6 +2678,10 @@ class IdentityProviderSettings(TypedDict):
     another way. `verified-email`: at once, if the provider is authoritative for the address. `never`: not by
     address.
     """
+    max_sync_age_minutes: NotRequired[int | None]
+    """For LDAP: while the last complete sync is older, its users cannot refresh tokens, and SSO requires a new
+    sign-in with the directory's password. At least twice `sync_minutes`, or 0 for no limit. Default: 0.
+    """
     metadata: NotRequired[str | None]
     """For SAML: the provider's metadata, as XML of at most 256 KiB. It sets `entity_id`, `sso_url`, `sso_binding`
     and `certificates`, and is not stored.
@@ -2645,6 +2694,12 @@ class IdentityProviderSettings(TypedDict):
     """For LDAP: whether a correct password becomes the user's own. Default: `false`."""
     name: NotRequired[str | None]
     """The name on the sign-in page."""
+    password_url: NotRequired[str | None]
+    """For LDAP: the URL at which users reset or change their password."""
+    poll_seconds: NotRequired[int | None]
+    """For LDAP: the seconds between polls for changed users: at most 3600, or 0 for none. Polls require scheduled
+    syncs, and begin after the first sync. Default: 30.
+    """
     preset: NotRequired[str | None]
     """For LDAP: `openldap` (default) or `active_directory`. It decides the default filters and attributes, and
     cannot change.
@@ -2685,6 +2740,10 @@ class IdentityProviderSettings(TypedDict):
     urls: NotRequired[list[str] | None]
     """Required for LDAP: up to four replicas, as `ldaps://HOST` or `ldap://HOST`. The latter uses `StartTLS`, except
     on loopback.
+    """
+    user_attributes: NotRequired[dict[str, str] | None]
+    """For LDAP: the LDAP attribute for each key in the user's attributes, such as `{"department": "department"}`. At
+    most 50. `[]` after the name gives a list of all values. The key `sshPublicKey` is always a list.
     """
     users_base: NotRequired[str | None]
     """Required for LDAP: the DN below which users are."""
@@ -3116,20 +3175,33 @@ class LdapSync(TypedDict):
 
     counts: LdapSyncCounts
     """What it found and did."""
+    disabled_users: NotRequired[list[LdapSyncUser]]
+    """The first 1,000 active users whom it disables, or would, because their entries are disabled. Requires
+    `iam:users:read`.
+    """
     dry_run: bool
     """Whether it changes nothing."""
     error: NotRequired[str]
     """Why it failed."""
     finished_at: NotRequired[str]
     """When it ended (RFC 3339)."""
+    last_complete_at: NotRequired[str]
+    """When the last sync ended that was `done` and no dry run (RFC 3339). Missing if none is known."""
+    missing_users: NotRequired[list[LdapSyncUser]]
+    """The same for users whose entries were not found. If the sync is `held`, `confirm` disables them."""
+    shrinking_groups: NotRequired[list[LdapSyncGroup]]
+    """The first 1,000 groups that lose members, or would, the greatest loss first. Requires `iam:groups:read`."""
     skipped: list[SkippedLdapEntry]
     """The first 100 of the entries that were skipped."""
+    stale: bool
+    """Whether no sync has completed for three times `sync_minutes`, or for `max_sync_age_minutes`."""
     started_at: str
     """When it was started (RFC 3339)."""
     state: str
     """`running`, `done`, `held` or `failed`. `held`: more than five and more than 10% of the users, or of the
-    groups, are missing, or values could not be read. They stay as they are until a sync with `confirm`.
-    Everything else was done.
+    groups, are missing; more than five and more than 10% of all memberships would be removed; values could not be
+    read; or the server may lag behind the one that showed the stored state. What is affected stays as it is until
+    a sync with `confirm`. Everything else was done.
     """
     warning: NotRequired[str]
     """Why it is held, and which attributes it could not read. A sync that is `done` can have this too."""
@@ -3162,6 +3234,26 @@ class LdapSyncCounts(TypedDict):
     """The active users whose entries were not found."""
     users_updated: int
     """The users that were changed, enabled, or given this provider as their source."""
+
+
+class LdapSyncGroup(TypedDict):
+    """A group that loses members by a sync."""
+
+    id: str
+    """The group's ID."""
+    members_removed: int
+    """How many members it loses."""
+    name: str
+    """Its name."""
+
+
+class LdapSyncUser(TypedDict):
+    """A user whom a sync disables."""
+
+    id: str
+    """The user's ID."""
+    login: str
+    """The username, or else the email address."""
 
 
 class LinkConfirmation(TypedDict):
@@ -3922,6 +4014,10 @@ class NewDirectory(TypedDict):
     """The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts."""
     passwords: NotRequired[bool | None]
     """Whether the directory sets passwords. By default, those that it sends are ignored."""
+    posix_attributes: NotRequired[bool | None]
+    """Whether the directory writes the POSIX attributes and SSH keys of its users. By default, those that it sends
+    are ignored.
+    """
     provider: NotRequired[str | None]
     """The ID of the identity provider at which its users sign in."""
     trusted_domains: NotRequired[list[str]]
@@ -3943,6 +4039,8 @@ class NewDirectoryWithKey(TypedDict):
     """The name: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique among the service accounts."""
     passwords: bool
     """Whether the directory sets passwords. If not, those that it sends are ignored."""
+    posix_attributes: NotRequired[bool]
+    """Whether the directory writes the POSIX attributes and SSH keys of its users. Only shown if it does."""
     provider: NotRequired[str | None]
     """The ID of the identity provider at which its users sign in, or `null`."""
     trusted_domains: list[str]
@@ -4042,6 +4140,10 @@ class NewIdentityProvider(TypedDict):
     """For LDAP: the certificate authorities to trust instead of those of the system, in PEM format."""
     certificates: NotRequired[list[str] | None]
     """For SAML: 1 to 10 signing certificates, as PEM or base64."""
+    change_passwords: NotRequired[bool | None]
+    """For Active Directory: whether users can change an expired or first password on the sign-in page. Default:
+    `false`.
+    """
     client_id: NotRequired[str | None]
     """The client ID at the provider. Required with OAuth. For Apple: the Services ID."""
     client_secret: NotRequired[str | None]
@@ -4069,6 +4171,10 @@ class NewIdentityProvider(TypedDict):
     """Enforce SSO: whether its users can sign in only there. It never applies to operators. Default: `false`."""
     exempt_emails: NotRequired[list[str] | None]
     """With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP."""
+    follow_all_nesting: NotRequired[bool | None]
+    """For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count. Default:
+    `false`.
+    """
     groups: NotRequired[IdentityProviderGroups | None]
     """The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`."""
     groups_base: NotRequired[str | None]
@@ -4092,6 +4198,10 @@ class NewIdentityProvider(TypedDict):
     another way. `verified-email`: at once, if the provider is authoritative for the address. `never`: not by
     address.
     """
+    max_sync_age_minutes: NotRequired[int | None]
+    """For LDAP: while the last complete sync is older, its users cannot refresh tokens, and SSO requires a new
+    sign-in with the directory's password. At least twice `sync_minutes`, or 0 for no limit. Default: 0.
+    """
     metadata: NotRequired[str | None]
     """For SAML: the provider's metadata, as XML of at most 256 KiB. It sets `entity_id`, `sso_url`, `sso_binding`
     and `certificates`, and is not stored.
@@ -4104,6 +4214,12 @@ class NewIdentityProvider(TypedDict):
     """For LDAP: whether a correct password becomes the user's own. Default: `false`."""
     name: str | None
     """The name on the sign-in page."""
+    password_url: NotRequired[str | None]
+    """For LDAP: the URL at which users reset or change their password."""
+    poll_seconds: NotRequired[int | None]
+    """For LDAP: the seconds between polls for changed users: at most 3600, or 0 for none. Polls require scheduled
+    syncs, and begin after the first sync. Default: 30.
+    """
     preset: NotRequired[str | None]
     """For LDAP: `openldap` (default) or `active_directory`. It decides the default filters and attributes, and
     cannot change.
@@ -4144,6 +4260,10 @@ class NewIdentityProvider(TypedDict):
     urls: NotRequired[list[str] | None]
     """Required for LDAP: up to four replicas, as `ldaps://HOST` or `ldap://HOST`. The latter uses `StartTLS`, except
     on loopback.
+    """
+    user_attributes: NotRequired[dict[str, str] | None]
+    """For LDAP: the LDAP attribute for each key in the user's attributes, such as `{"department": "department"}`. At
+    most 50. `[]` after the name gives a list of all values. The key `sshPublicKey` is always a list.
     """
     users_base: NotRequired[str | None]
     """Required for LDAP: the DN below which users are."""
@@ -4192,7 +4312,8 @@ class NewLdapSync(TypedDict):
 
     confirm: NotRequired[bool | None]
     """Disables missing users and empties missing groups, however many they are, after a sync was `held`. Members,
-    email addresses and names that cannot be read count as deleted. Default: `false`.
+    email addresses and names that cannot be read count as deleted. It never enables a user from a server that may
+    lag behind. Default: `false`.
     """
     dry_run: NotRequired[bool | None]
     """Only reports what would change. This also works while the provider is disabled. Default: `false`."""
@@ -6275,9 +6396,9 @@ class SignInFailure(TypedDict):
     cause: str
     """`not_allowed`, `mfa_required`, `passkey_required`, `wrong_password`, `wrong_mfa_code`, `wrong_email_code`,
     `locked`, `disabled`, `password_expired`, `no_password`, `not_in_directory`, `provider_required`,
-    `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended`,
-    `denied_by_policy`, `policy_report` (allowed, but a report-only policy would deny it) or `other`. Later
-    releases may add others.
+    `provider_denied`, `directory_locked`, `directory_lockout_prevented`, `directory_restricted`,
+    `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended`, `denied_by_policy`,
+    `policy_report` (allowed, but a report-only policy would deny it) or `other`. Later releases may add others.
     """
     client_id: NotRequired[str]
     """Its client ID. Requires `iam:clients:read`."""

@@ -152,7 +152,7 @@ impl SignIn<'_> {
         })
     }
 
-    /// `name` is a NetBIOS name or a DNS name, in lower case.
+    /// `name` is the short name or the DNS name of a domain, in lower case.
     async fn resolve_domain(&mut self, name: &str) -> Result<Domain, Error> {
         let ldap = self.server.ldap;
         let Some(own) = find_dns_name(&ldap.users_base) else { return Ok(Domain::Any) };
@@ -181,7 +181,7 @@ impl SignIn<'_> {
         }))
     }
 
-    /// The NetBIOS name and the DNS name of each domain in the forest, as far as they may be read.
+    /// The short name and the DNS name of each domain in the forest, as far as they may be read.
     async fn list_domains(&mut self) -> Result<Vec<(String, String)>, Error> {
         let mut domains = Vec::new();
         let Some(configuration) = &self.info.configuration else { return Ok(domains) };

@@ -88,7 +88,11 @@ impl Node<'_> {
         let provider = match command {
             LdapSourceCommand::RequestSync { provider, .. }
             | LdapSourceCommand::ReportStale { provider }
-            | LdapSourceCommand::ScheduleSync { provider } => provider,
+            | LdapSourceCommand::ScheduleSync { provider }
+            | LdapSourceCommand::AcquireBindLease { provider, .. }
+            | LdapSourceCommand::RecordBind { provider, .. }
+            | LdapSourceCommand::ReleaseBindLease { provider, .. }
+            | LdapSourceCommand::RecordPasswordChange { provider, .. } => provider,
             LdapSourceCommand::Store { provider, read_at, changes }
             | LdapSourceCommand::StoreFrom { provider, read_at, changes, .. } => {
                 *read_at = self.world.at;
@@ -106,10 +110,6 @@ impl Node<'_> {
                 *run = sync::find(&self.world.rows, self.account, uid).unwrap().map_or(0, |last| last.id);
                 provider
             }
-            LdapSourceCommand::AcquireBindLease { provider, .. }
-            | LdapSourceCommand::RecordBind { provider, .. }
-            | LdapSourceCommand::ReleaseBindLease { provider, .. }
-            | LdapSourceCommand::RecordPasswordChange { provider, .. } => provider,
             LdapSourceCommand::MigratePassword { provider, proof, .. } => {
                 self.bind(proof);
                 provider

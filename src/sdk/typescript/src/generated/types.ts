@@ -1356,12 +1356,32 @@ export interface ClientAccessPatch {
   enabled?: boolean | null;
 }
 
+/**
+ * The numbers that are served from attributes: 1 to 2147483647, both bounds included. Leave out those of the
+ * hosts' own users and groups.
+ */
+export interface ClientIdRanges {
+  /** The highest `gidNumber`. */
+  max_gid: number;
+  /** The highest `uidNumber`. */
+  max_uid: number;
+  /** The lowest `gidNumber`. */
+  min_gid: number;
+  /** The lowest `uidNumber`. */
+  min_uid: number;
+}
+
 /** A read-only LDAP tree of the users that `access` admits, and of their shared groups. */
 export interface ClientLdap {
   /** The base DN of the tree. It cannot be chosen: a request may send it back, and it is ignored. */
   base_dn?: string | null;
   /** Whether users and groups have the attributes of `posixAccount` and `posixGroup`. Default: `false`. */
   posix?: boolean | null;
+  /**
+   * Serves `uidNumber`, `gidNumber`, `homeDirectory`, `loginShell` and `sshPublicKey` from the attributes of
+   * users, with numbers in these ranges. It requires `posix`. `null` turns it off.
+   */
+  user_attributes?: ClientIdRanges | null;
 }
 
 /** A page of a list. */
@@ -1934,6 +1954,8 @@ export interface Directory {
   name: string;
   /** Whether the directory sets passwords. If not, those that it sends are ignored. */
   passwords: boolean;
+  /** Whether the directory writes the POSIX attributes and SSH keys of its users. Only shown if it does. */
+  posix_attributes?: boolean;
   /** The ID of the identity provider at which its users sign in, or `null`. */
   provider?: string | null;
   /** Email addresses in these domains count as verified. */
@@ -1958,6 +1980,11 @@ export interface DirectoryPatch {
   name?: string | null;
   /** Whether the directory sets passwords. */
   passwords?: boolean | null;
+  /**
+   * Whether the directory writes the POSIX attributes and SSH keys of its users. Turning it off keeps the stored
+   * values.
+   */
+  posix_attributes?: boolean | null;
   /** The ID of the identity provider at which its users sign in. */
   provider?: string | null;
   /** The complete list. An email address is verified when the directory next sends its user. */
@@ -2408,6 +2435,8 @@ export interface IdentityProvider {
   ca_certificates?: string[];
   /** For SAML: its signing certificates, in PEM format. */
   certificates?: string[];
+  /** For LDAP: whether users can change an expired or first password on the sign-in page. */
+  change_passwords?: boolean;
   /** The client ID at the provider. */
   client_id?: string;
   /** Just-in-time (JIT) provisioning: whether the first sign-in of an unknown person creates a user. */
@@ -2428,6 +2457,8 @@ export interface IdentityProvider {
   exclusive: boolean;
   /** With `exclusive`: the email addresses of users who may sign in in any way. */
   exempt_emails: string[];
+  /** For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count. */
+  follow_all_nesting?: boolean;
   /** The groups whose memberships follow a claim. */
   groups?: IdentityProviderGroups;
   /** For LDAP: the DN below which groups are. Missing if no groups are synced. */
@@ -2448,12 +2479,18 @@ export interface IdentityProvider {
   last_failure?: IdentityProviderFailure;
   /** How an identity is linked to the user with its email address: `confirm`, `verified-email` or `never`. */
   link: string;
+  /** For LDAP: the age of the last complete sync from which its users cannot refresh tokens, or 0 for no limit. */
+  max_sync_age_minutes?: number;
   /** For SAML: the URL from which its certificates are refreshed daily. */
   metadata_url?: string;
   /** For LDAP: whether a correct password becomes the user's own. */
   migrate_passwords?: boolean;
   /** The name on the sign-in page. */
   name: string;
+  /** For LDAP: the URL at which users reset or change their password. */
+  password_url?: string;
+  /** For LDAP: the seconds between polls for changed users, or 0 for none. */
+  poll_seconds?: number;
   /** For LDAP: `openldap` or `active_directory`. */
   preset?: string;
   /** The URL to register at the provider. Missing while the cluster has no public URL. */
@@ -2486,6 +2523,8 @@ export interface IdentityProvider {
   updated_at: string;
   /** For LDAP: the URLs of the servers. */
   urls?: string[];
+  /** For LDAP: the LDAP attribute for each key in the user's attributes, with `[]` after it for a list. */
+  user_attributes?: { [key: string]: string };
   /** For LDAP: the DN below which users are. */
   users_base?: string;
   /** For LDAP: the filter that users match. */
@@ -2551,6 +2590,11 @@ export interface IdentityProviderSettings {
   ca_certificates?: string[] | null;
   /** For SAML: 1 to 10 signing certificates, as PEM or base64. */
   certificates?: string[] | null;
+  /**
+   * For Active Directory: whether users can change an expired or first password on the sign-in page. Default:
+   * `false`.
+   */
+  change_passwords?: boolean | null;
   /** The client ID at the provider. Required with OAuth. For Apple: the Services ID. */
   client_id?: string | null;
   /** The client secret. Required, except for Apple. It is stored encrypted and never shown. */
@@ -2581,6 +2625,11 @@ export interface IdentityProviderSettings {
   exclusive?: boolean | null;
   /** With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP. */
   exempt_emails?: string[] | null;
+  /**
+   * For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count. Default:
+   * `false`.
+   */
+  follow_all_nesting?: boolean | null;
   /** The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`. */
   groups?: IdentityProviderGroups | null;
   /** For LDAP: the DN below which groups are. Without it, no groups are synced. */
@@ -2607,6 +2656,11 @@ export interface IdentityProviderSettings {
    */
   link?: string | null;
   /**
+   * For LDAP: while the last complete sync is older, its users cannot refresh tokens, and SSO requires a new
+   * sign-in with the directory's password. At least twice `sync_minutes`, or 0 for no limit. Default: 0.
+   */
+  max_sync_age_minutes?: number | null;
+  /**
    * For SAML: the provider's metadata, as XML of at most 256 KiB. It sets `entity_id`, `sso_url`, `sso_binding`
    * and `certificates`, and is not stored.
    */
@@ -2620,6 +2674,13 @@ export interface IdentityProviderSettings {
   migrate_passwords?: boolean | null;
   /** The name on the sign-in page. */
   name?: string | null;
+  /** For LDAP: the URL at which users reset or change their password. */
+  password_url?: string | null;
+  /**
+   * For LDAP: the seconds between polls for changed users: at most 3600, or 0 for none. Polls require scheduled
+   * syncs, and begin after the first sync. Default: 30.
+   */
+  poll_seconds?: number | null;
   /**
    * For LDAP: `openldap` (default) or `active_directory`. It decides the default filters and attributes, and
    * cannot change.
@@ -2667,6 +2728,11 @@ export interface IdentityProviderSettings {
    * on loopback.
    */
   urls?: string[] | null;
+  /**
+   * For LDAP: the LDAP attribute for each key in the user's attributes, such as `{"department": "department"}`. At
+   * most 50. `[]` after the name gives a list of all values. The key `sshPublicKey` is always a list.
+   */
+  user_attributes?: { [key: string]: string } | null;
   /** Required for LDAP: the DN below which users are. */
   users_base?: string | null;
   /** For LDAP: the filter that users match. Default: all people. */
@@ -3076,20 +3142,34 @@ export interface LauncherPatch {
 export interface LdapSync {
   /** What it found and did. */
   counts: LdapSyncCounts;
+  /**
+   * The first 1,000 active users whom it disables, or would, because their entries are disabled. Requires
+   * `iam:users:read`.
+   */
+  disabled_users?: LdapSyncUser[];
   /** Whether it changes nothing. */
   dry_run: boolean;
   /** Why it failed. */
   error?: string;
   /** When it ended (RFC 3339). */
   finished_at?: string;
+  /** When the last sync ended that was `done` and no dry run (RFC 3339). Missing if none is known. */
+  last_complete_at?: string;
+  /** The same for users whose entries were not found. If the sync is `held`, `confirm` disables them. */
+  missing_users?: LdapSyncUser[];
+  /** The first 1,000 groups that lose members, or would, the greatest loss first. Requires `iam:groups:read`. */
+  shrinking_groups?: LdapSyncGroup[];
   /** The first 100 of the entries that were skipped. */
   skipped: SkippedLdapEntry[];
+  /** Whether no sync has completed for three times `sync_minutes`, or for `max_sync_age_minutes`. */
+  stale: boolean;
   /** When it was started (RFC 3339). */
   started_at: string;
   /**
    * `running`, `done`, `held` or `failed`. `held`: more than five and more than 10% of the users, or of the
-   * groups, are missing, or values could not be read. They stay as they are until a sync with `confirm`.
-   * Everything else was done.
+   * groups, are missing; more than five and more than 10% of all memberships would be removed; values could not be
+   * read; or the server may lag behind the one that showed the stored state. What is affected stays as it is until
+   * a sync with `confirm`. Everything else was done.
    */
   state: string;
   /** Why it is held, and which attributes it could not read. A sync that is `done` can have this too. */
@@ -3122,6 +3202,24 @@ export interface LdapSyncCounts {
   users_missing: number;
   /** The users that were changed, enabled, or given this provider as their source. */
   users_updated: number;
+}
+
+/** A group that loses members by a sync. */
+export interface LdapSyncGroup {
+  /** The group's ID. */
+  id: string;
+  /** How many members it loses. */
+  members_removed: number;
+  /** Its name. */
+  name: string;
+}
+
+/** A user whom a sync disables. */
+export interface LdapSyncUser {
+  /** The user's ID. */
+  id: string;
+  /** The username, or else the email address. */
+  login: string;
 }
 
 /** The account to confirm. */
@@ -3864,6 +3962,11 @@ export interface NewDirectory {
   name: string;
   /** Whether the directory sets passwords. By default, those that it sends are ignored. */
   passwords?: boolean | null;
+  /**
+   * Whether the directory writes the POSIX attributes and SSH keys of its users. By default, those that it sends
+   * are ignored.
+   */
+  posix_attributes?: boolean | null;
   /** The ID of the identity provider at which its users sign in. */
   provider?: string | null;
   /** Email addresses in these domains count as verified: at most 100, without subdomains. */
@@ -3885,6 +3988,8 @@ export interface NewDirectoryWithKey {
   name: string;
   /** Whether the directory sets passwords. If not, those that it sends are ignored. */
   passwords: boolean;
+  /** Whether the directory writes the POSIX attributes and SSH keys of its users. Only shown if it does. */
+  posix_attributes?: boolean;
   /** The ID of the identity provider at which its users sign in, or `null`. */
   provider?: string | null;
   /** Email addresses in these domains count as verified. */
@@ -3987,6 +4092,11 @@ export interface NewIdentityProvider {
   ca_certificates?: string[] | null;
   /** For SAML: 1 to 10 signing certificates, as PEM or base64. */
   certificates?: string[] | null;
+  /**
+   * For Active Directory: whether users can change an expired or first password on the sign-in page. Default:
+   * `false`.
+   */
+  change_passwords?: boolean | null;
   /** The client ID at the provider. Required with OAuth. For Apple: the Services ID. */
   client_id?: string | null;
   /** The client secret. Required, except for Apple. It is stored encrypted and never shown. */
@@ -4017,6 +4127,11 @@ export interface NewIdentityProvider {
   exclusive?: boolean | null;
   /** With `exclusive`: the email addresses of users who may sign in in any way, linked or not. Not for LDAP. */
   exempt_emails?: string[] | null;
+  /**
+   * For LDAP: whether the members of nested groups outside `groups_base` or `groups_filter` count. Default:
+   * `false`.
+   */
+  follow_all_nesting?: boolean | null;
   /** The groups whose memberships follow a claim. Not for GitHub and Apple, and not with `tenants: ["*"]`. */
   groups?: IdentityProviderGroups | null;
   /** For LDAP: the DN below which groups are. Without it, no groups are synced. */
@@ -4043,6 +4158,11 @@ export interface NewIdentityProvider {
    */
   link?: string | null;
   /**
+   * For LDAP: while the last complete sync is older, its users cannot refresh tokens, and SSO requires a new
+   * sign-in with the directory's password. At least twice `sync_minutes`, or 0 for no limit. Default: 0.
+   */
+  max_sync_age_minutes?: number | null;
+  /**
    * For SAML: the provider's metadata, as XML of at most 256 KiB. It sets `entity_id`, `sso_url`, `sso_binding`
    * and `certificates`, and is not stored.
    */
@@ -4056,6 +4176,13 @@ export interface NewIdentityProvider {
   migrate_passwords?: boolean | null;
   /** The name on the sign-in page. */
   name: string | null;
+  /** For LDAP: the URL at which users reset or change their password. */
+  password_url?: string | null;
+  /**
+   * For LDAP: the seconds between polls for changed users: at most 3600, or 0 for none. Polls require scheduled
+   * syncs, and begin after the first sync. Default: 30.
+   */
+  poll_seconds?: number | null;
   /**
    * For LDAP: `openldap` (default) or `active_directory`. It decides the default filters and attributes, and
    * cannot change.
@@ -4103,6 +4230,11 @@ export interface NewIdentityProvider {
    * on loopback.
    */
   urls?: string[] | null;
+  /**
+   * For LDAP: the LDAP attribute for each key in the user's attributes, such as `{"department": "department"}`. At
+   * most 50. `[]` after the name gives a list of all values. The key `sshPublicKey` is always a list.
+   */
+  user_attributes?: { [key: string]: string } | null;
   /** Required for LDAP: the DN below which users are. */
   users_base?: string | null;
   /** For LDAP: the filter that users match. Default: all people. */
@@ -4152,7 +4284,8 @@ export interface NewJoinToken {
 export interface NewLdapSync {
   /**
    * Disables missing users and empties missing groups, however many they are, after a sync was `held`. Members,
-   * email addresses and names that cannot be read count as deleted. Default: `false`.
+   * email addresses and names that cannot be read count as deleted. It never enables a user from a server that may
+   * lag behind. Default: `false`.
    */
   confirm?: boolean | null;
   /** Only reports what would change. This also works while the provider is disabled. Default: `false`. */
@@ -6226,9 +6359,9 @@ export interface SignInFailure {
   /**
    * `not_allowed`, `mfa_required`, `passkey_required`, `wrong_password`, `wrong_mfa_code`, `wrong_email_code`,
    * `locked`, `disabled`, `password_expired`, `no_password`, `not_in_directory`, `provider_required`,
-   * `provider_denied`, `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended`,
-   * `denied_by_policy`, `policy_report` (allowed, but a report-only policy would deny it) or `other`. Later
-   * releases may add others.
+   * `provider_denied`, `directory_locked`, `directory_lockout_prevented`, `directory_restricted`,
+   * `wrong_app_password`, `app_password_required`, `session_expired`, `session_ended`, `denied_by_policy`,
+   * `policy_report` (allowed, but a report-only policy would deny it) or `other`. Later releases may add others.
    */
   cause: string;
   /** Its client ID. Requires `iam:clients:read`. */
