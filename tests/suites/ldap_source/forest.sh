@@ -177,7 +177,10 @@ check_second_domain() {
   done
   is_in "$id" '["Domain Users@eu.example.com"]'
   sign_in 401 'ASIA\jsmith' wrong > /dev/null
-  [ "$(value_at dc1 jsmith badPwdCount)$(value_at dc2 jsmith badPwdCount)" = 00 ] || die "a password has reached the wrong domain"
+  for name in dc1 dc2; do
+    # A controller that has never counted has no value.
+    [[ $(value_at "$name" jsmith badPwdCount) =~ ^0?$ ]] || die "a password has reached the wrong domain at $name"
+  done
   for name in jsmith 'CORP\jsmith' jsmith@corp.example.com; do sign_in 200 "$name" > /dev/null; done
   say "Forest: a namesake signs in, and her password goes only to her domain"
 }
