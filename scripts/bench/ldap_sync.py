@@ -6,11 +6,11 @@ from pathlib import Path
 from typing import Any
 
 import seed
-from ldap import SLAPD, serve
 from processes import cpu_seconds, end, run, until
 from table import Table
 
 from cluster import Cluster, expect
+from ldap import SLAPD, serve
 
 SIZES = [int(size) for size in os.environ.get("SIZES", "3000,30000").split(",")]
 IDLE_S = int(os.environ.get("IDLE_S", "30"))

@@ -19,7 +19,13 @@ esac
 password='seven kettles on a shelf'
 daemons=()
 declare -A groups
-trap 'for pid in "${daemons[@]}"; do kill "$pid" 2> /dev/null && wait "$pid" || true; done; down' EXIT
+stop_daemons() {
+  local pid
+  for pid in "${daemons[@]}"; do
+    if kill "$pid" 2> /dev/null; then wait "$pid" || true; fi
+  done
+}
+trap 'stop_daemons; down' EXIT
 
 # same WHAT EXPECTED ACTUAL
 same() { [ "$2" = "$3" ] || die "$1: expected \"$2\", got \"$3\""; }
