@@ -47,7 +47,7 @@ class Firm:
         path = "clients/app/provisioning"
         with Proxy(application.url, Vendor()) as proxy:
             self.root.call("PUT", path, {"url": proxy.url, "token": application.token, "groups": ["Ops"], "state": "active"})
-            wait_for("the first sync", lambda: self.root.call("GET", path)["sync_pending"], False)
+            wait_for("the first sync", lambda: "last_sync_at" in self.root.call("GET", path))
             yield application, proxy
             self.root.call("DELETE", path)
 
