@@ -63,11 +63,11 @@ def measure(bench: Any, users: int) -> tuple[float, float]:
             sync_s = time.monotonic() - begun
 
             # The first period absorbs the work that follows the sync.
-            measure_idle_cpu(cluster.pids())
-            idle_s = measure_idle_cpu(cluster.pids())
+            measure_idle_cpu(cluster.pids)
+            idle_s = measure_idle_cpu(cluster.pids)
             expect(200, url, "PATCH", path, account.root, {"poll_seconds": 1})
             # The interval begins when a poll has ended, and is checked twice a second.
-            return sync_s, 1000 * (measure_idle_cpu(cluster.pids()) - idle_s) / (IDLE_S / 1.5)
+            return sync_s, 1000 * (measure_idle_cpu(cluster.pids) - idle_s) / (IDLE_S / 1.5)
     finally:
         end(slapd)
 
