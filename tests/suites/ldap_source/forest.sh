@@ -194,6 +194,135 @@ check_service_account() {
   say "Forest: visitors do not lock the service account"
 }
 
+check_distance() {
+  local port=$((first_port + 5)) settings session
+  # Only the first controller is asked, so it must not lag.
+  replicate dc2 dc1
+  at dc1 user create faye "$password"
+  settings=$(api 200 GET /identity-providers/corp | jq -c --arg password "$password" '{urls, poll_seconds, bind_password: $password}')
+  python3 "$here/tests/suites/ldap_source/delay.py" "${addresses[dc1]}" "$port" 636 100 > "$work/delay.log" &
+  printf '%s' "$!" > "$work/pid-4"
+  until_ok 10 grep -q listening "$work/delay.log" || die "the relay did not start"
+  change_provider "$(jq -c ". + {urls: [\"ldaps://${addresses[dc1]}:$port\"], poll_seconds: 1}" <<< "$settings")"
+  # Afterwards no sync is due, so only a poll can disable her.
+  run_sync | holds '.state == "done"'
+
+  session=$(sign_in 200 faye | member access_token)
+  sign_in 401 faye wrong | holds '.code == "bad_credentials"'
+  has_cause faye wrong_password
+  me 200 "$session" > /dev/null
+  at dc1 user disable faye
+  until_ok 60 await has_status faye disabled || die "no poll has disabled faye"
+  me 401 "$session" > /dev/null
+  grep -q connection "$work/delay.log" || die "no node has used the relay"
+
+  change_provider "$settings"
+  kill "$(cat "$work/pid-4")"
+  rm "$work/pid-4"
+  say "Forest: sign-ins and polls work with a controller that is 100 ms away"
+}
+
+start_inbox() {
+  local port=$((first_port + 4))
+  python3 "$here/tests/suites/ldap_source/inbox.py" "$port" "$work/inbox" &
+  printf '%s' "$!" > "$work/pid-5"
+  until_ok 10 test -d "$work/inbox" || die "the SMTP server did not start"
+  (cd "$work" && "$bin" mail set "smtp+plain://127.0.0.1:$port" --from login@example.com --config "$work/dev/node-1.toml") > /dev/null
+}
+
+# emails_to ADDRESS PHRASE: prints the files of those with this phrase, and fails if there is none.
+emails_to() { grep -lsF "$2" "$work/inbox/$1".*; }
+
+has_sent_all() { api 200 GET /mail | holds 'all(.items[]; .state == "sent")'; }
+
+# forget_password LOGIN: submits the form behind "Forgot your password?".
+forget_password() {
+  local url=${urls[0]}/oidc/$account/reset browser=(curl -fsS --max-time 10 -b "$work/cookies" -c "$work/cookies") fields
+  mapfile -t fields < <("${browser[@]}" "$url" | grep -o '<input type="hidden"[^>]*>' |
+    sed 's/.*name="\([^"]*\)" value="\([^"]*\)".*/--data-urlencode\n\1=\2/')
+  "${browser[@]}" "${fields[@]}" --data-urlencode "login=$1" "$url" > /dev/null || die "the form for a forgotten password has failed"
+}
+
+check_forgotten_password() {
+  local reset_url=https://passwords.example.com/reset address=rita@corp.example.com links page
+  at dc1 user create rita "$password" --mail-address="$address"
+  replicate dc1 dc2
+  # Only a verified address gets the email.
+  change_provider "{\"domains\": [\"corp.example.com\"], \"password_url\": \"$reset_url\"}"
+  sign_in 200 rita > /dev/null
+
+  forget_password rita
+  until_ok 30 emails_to "$address" 'Your organization manages this password' || die "rita is not told where her password is"
+  until_ok 30 await has_sent_all || die "emails are still waiting"
+  # The only link in all her emails has no token. It leads to a page without a form, which links the provider's.
+  links=$(grep -ohE 'https?://[^[:space:]"<>]+' "$work/inbox/$address".* | sed 's/&amp;\|&#38;/\&/g' | sort -u)
+  [[ $links =~ ^http://[a-z0-9.:]+/oidc/$account/password\?directory=corp\&ui_locales=en$ ]] || die "rita has got these links: $links"
+  page=$(expect 200 GET "${urls[1]}/${links#http://*/}")
+  [[ $page == *"href=\"$reset_url\""* && $page != *'type="password"'* ]] || die "the page does not just link $reset_url: $page"
+
+  sign_in 200 rita > /dev/null
+  change_provider '{"domains": [], "password_url": null}'
+  say "Forest: a user who has forgotten her password is led to the directory's reset page, and gets no reset link"
+}
+
+# has_metric NAME TEST: on every node, the value passes this jq filter.
+has_metric() {
+  local url
+  for url in "${urls[@]}"; do
+    expect 200 GET "$url/metrics" | awk -v name="$1" '$1 == name { value = $2 } END { print value == "" ? "null" : value }' |
+      holds ". != null and . $2" || return
+  done
+}
+
+# restart_later SECONDS LIBRARY: restarts the cluster with clocks that are so far ahead.
+restart_later() {
+  kill "$dev_pid"
+  wait "$dev_pid" || true
+  rm "$work/dev.log"
+  LD_PRELOAD=$2 FAKETIME=+$1 FAKETIME_DONT_FAKE_MONOTONIC=1 up "$first_port"
+  # shellcheck disable=SC2034 # `api` uses it.
+  token=$(expect 200 POST "${urls[1]}/v1/sign-in" '' '{"email":"root@conclave.example","password":"seven kettles on a shelf"}' |
+    member access_token)
+}
+
+# A provider is stale after 10 minutes at the earliest, so this moves the clocks of the nodes. It must be the last check.
+check_stale_sync() {
+  local libraries=(/usr/lib/*/faketime/libfaketimeMT.so.1) notice='The directory .*Corp.* has not been fully synced' completed file
+  if [[ $(ldd "$bin" 2>&1) != *libc.so* ]]; then
+    say "NOT RUN: the check of a stale sync requires a binary that is linked dynamically" >&2
+    return
+  fi
+  [ -e "${libraries[0]}" ] || die "faketime is not installed"
+  api 200 PATCH /identity-providers/emea '{"sync_minutes": 0}' > /dev/null
+  change_provider '{"sync_minutes": 5}'
+  run_sync | holds '.state == "done"'
+  completed=$(api 200 GET /identity-providers/corp/sync | jq .finished_at)
+
+  stop_controller dc1
+  stop_controller dc2
+  run_sync | holds '.state == "failed" and .stale == false'
+  has_metric conclave_ldap_stale_providers '== 0'
+  ! emails_to root@conclave.example 'fully synced' || die "one failed sync was reported"
+
+  # More than three intervals.
+  restart_later 960 "${libraries[0]}"
+  until_ok 60 emails_to root@conclave.example 'fully synced' || die "the administrator is not told of the stale sync"
+  run_sync | holds ".state == \"failed\" and .stale and .last_complete_at == $completed"
+  until_ok 10 await has_metric conclave_ldap_sync_age_seconds '>= 960' || die "the metric does not have the age of the last complete sync"
+  has_metric conclave_ldap_stale_providers '== 1'
+
+  start_controller dc1
+  start_controller dc2
+  run_sync | holds '.state == "done" and .stale == false'
+  until_ok 10 await has_metric conclave_ldap_sync_age_seconds '< 960' || die "a complete sync does not reset the age"
+  has_metric conclave_ldap_stale_providers '== 0'
+  until_ok 30 await has_sent_all || die "emails are still waiting"
+  file=$(emails_to root@conclave.example 'fully synced')
+  [ -f "$file" ] || die "the administrator has got several emails: $file"
+  { grep -q "$notice" "$file" && grep -qF 'The last sync has failed' "$file"; } || die "the email lacks provider or cause: $(cat "$file")"
+  say "Forest: failing syncs show in the metrics of all nodes, and the administrator gets one email"
+}
+
 with_forest() {
   trap 'set +e; kill -KILL "${controllers[@]}"; down' EXIT
   export CONCLAVE_OUTBOUND_ALLOW=127.0.1.0/24
@@ -220,4 +349,9 @@ with_forest() {
   # Either controller may have got the change.
   sign_in 200 nora 'Another kettle 7' > /dev/null
   say "Forest: a newcomer changes her first password"
+
+  check_distance
+  start_inbox
+  check_forgotten_password
+  check_stale_sync
 }
