@@ -38,8 +38,8 @@ struct SyncRequest {
     /// Only reports what would change. This also works while the provider is disabled. Default: `false`.
     dry_run: Option<bool>,
     /// Disables missing users and empties missing groups, however many they are, after a sync was `held`. Members, email
-    /// addresses and names that cannot be read count as deleted. It never enables a user from a server that may lag behind.
-    /// Default: `false`.
+    /// addresses and names that cannot be read count as deleted. At a server that may lag behind, it only removes users, groups
+    /// and memberships. Default: `false`.
     confirm: Option<bool>,
 }
 

@@ -150,6 +150,10 @@ pub struct ProviderView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     change_passwords: Option<bool>,
+    /// For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    assume_strict_lockout: Option<bool>,
     /// For LDAP: the URL at which users reset or change their password.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

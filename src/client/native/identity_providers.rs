@@ -65,6 +65,8 @@ pub struct IdentityProvider {
     pub follow_all_nesting: Option<bool>,
     /// For LDAP: whether users can change an expired or first password on the sign-in page.
     pub change_passwords: Option<bool>,
+    /// For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be read.
+    pub assume_strict_lockout: Option<bool>,
     /// For LDAP: the URL at which users reset or change their password.
     pub password_url: Option<String>,
     /// For LDAP: whether a correct password becomes the user's own.
@@ -203,6 +205,9 @@ pub struct ProviderSettings {
     /// Only for Active Directory. Default: `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub change_passwords: Option<bool>,
+    /// Only for Active Directory. Default: `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assume_strict_lockout: Option<bool>,
     /// Empty for none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password_url: Option<String>,

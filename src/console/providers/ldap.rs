@@ -175,6 +175,12 @@ const CHANGE_PASSWORDS: Field = Field::new(
     FLAG,
     "Users change an expired or first password on the sign-in page. Requires Active Directory.",
 );
+const ASSUME_STRICT_LOCKOUT: Field = Field::new(
+    "assume_strict_lockout",
+    "Assume a strict lockout policy",
+    FLAG,
+    "If the service account may not read a user's lockout policy, her sign-ins pause after two wrong passwords. Requires Active Directory.",
+);
 const PASSWORD_URL: Field = Field::new(
     "password_url",
     "Password reset URL",
@@ -249,7 +255,8 @@ const RULES: [Field; 6] = [
 pub(super) fn fields(is_new: bool) -> Vec<Field> {
     let (server, password): (&[Field], _) = if is_new { (&SERVER, NEW_PASSWORD) } else { (&[], PASSWORD) };
     let groups_filter = if is_new { NEW_GROUPS_FILTER } else { GROUPS_FILTER };
-    let change_passwords = if is_new { CHANGE_PASSWORDS.only("active_directory") } else { CHANGE_PASSWORDS };
+    let passwords = [CHANGE_PASSWORDS, ASSUME_STRICT_LOCKOUT]
+        .map(|field| if is_new { field.only("active_directory") } else { field });
     let [interval, rules @ ..] = RULES;
 
     let settings = [
@@ -268,7 +275,7 @@ pub(super) fn fields(is_new: bool) -> Vec<Field> {
             PASSWORD_URL,
         ],
         &rules,
-        &[change_passwords],
+        &passwords,
     ];
     settings.concat().into_iter().chain(ATTRIBUTES.fields()).collect()
 }
@@ -285,6 +292,7 @@ pub(super) fn suggest(rows: &dyn Read, values: &mut Values) -> Result<(), Reject
     if level::of(rows)? >= level::DOMAIN_CONTROLLERS {
         values.set(FOLLOW_ALL_NESTING.name, ON);
         values.set(CHANGE_PASSWORDS.name, ON);
+        values.set(ASSUME_STRICT_LOCKOUT.name, ON);
     }
     Ok(())
 }
@@ -294,6 +302,7 @@ pub(super) fn with_preset(mut typed: Values) -> Values {
     if typed.text("preset") != Preset::ActiveDirectory.name() {
         // The browser also sends a hidden switch.
         typed.set(CHANGE_PASSWORDS.name, "");
+        typed.set(ASSUME_STRICT_LOCKOUT.name, "");
         // A rejected form may still have the filter of the other server.
         if typed.text(GROUPS_FILTER.name) == SECURITY_GROUPS {
             typed.set(GROUPS_FILTER.name, "");

@@ -80,6 +80,7 @@ impl Section {
             | "exempt_emails"
             | "route_by_domain"
             | "change_passwords"
+            | "assume_strict_lockout"
             | "password_url"
             | "hidden" => Self::Rules,
             "claim" | "groups_attribute" => Self::Groups,

@@ -188,3 +188,26 @@ async fn a_scim_client_writes_keys_only_if_its_directory_is_allowed_to() {
     scim.set_active(path.trim_start_matches("/Users/"), false).await.is(200);
     assert_eq!(reader.search(&it.base, "sshPublicKey=*", &[]).await.names(), "");
 }
+
+#[tokio::test]
+async fn values_that_a_user_may_have_written_in_keycloak_wait_for_an_administrator() {
+    let it = Company::new().await;
+    it.change_wiki(opt_in()).await;
+    let written = json!({"uidNumber": ["20001"], "loginShell": ["/bin/zsh"], "sshPublicKey": [KEY]});
+    let user = json!({"username": "kim", "enabled": true, "attributes": written});
+    let realm = json!({"realm": "demo", "enabled": true, "users": [user]});
+    it.account.import(&it.client, "").file("demo-realm.json", realm.to_string()).run().await;
+    it.call("PUT", &format!("/groups/{}/members/users/kim", it.staff)).await.is(200);
+    let mut reader = it.reader().await;
+    let mut served = async || {
+        let filter = "|(uidNumber=20001)(loginShell=/bin/zsh)(sshPublicKey=*)";
+        reader.search(&it.base, filter, &[]).await.names()
+    };
+    assert_eq!(served().await, "");
+
+    // She is not the first holder of that number.
+    set_attributes(&it, "ben", json!({"uidNumber": 20_001})).await;
+    assert_eq!(served().await, "ben");
+    set_attributes(&it, "kim", json!({"sshPublicKey": KEY})).await;
+    assert_eq!(served().await, "ben kim");
+}

@@ -75,15 +75,46 @@ async fn a_replica_without_metadata_may_change_what_it_has_agreed_with() {
     corp.sync(json!({})).await;
 
     corp.server.state().fault = Some(Fault::Down);
-    assert_eq!(corp.sync(json!({})).await["state"], "held");
+    assert_eq!(corp.sync(json!({})).await["state"], "done");
     replica.set_members("team", &["user1"]);
     assert_eq!(counts(&corp.sync(json!({})).await)["members_removed"], 1);
     assert_eq!(corp.groups_of("user1").await, [""; 0]);
 
     assert_eq!(corp.sync(json!({"confirm": true})).await["state"], "done");
-    assert_eq!(corp.groups_of("user1").await, ["team"]);
+    assert_eq!(corp.groups_of("user1").await, [""; 0]);
     assert_eq!(corp.sync(json!({})).await["skipped"][0]["dn"], dn("user2"));
     assert_eq!(corp.status("user2").await, "disabled");
+
+    replica.set_members("team", &[]);
+    corp.sync(json!({})).await;
+    replica.set_members("team", &["user1"]);
+    corp.sync(json!({})).await;
+    assert_eq!(corp.groups_of("user1").await, ["team"]);
+}
+
+#[tokio::test]
+async fn a_confirmation_at_a_server_that_may_lag_only_removes_access() {
+    let corp = Corp::open_ldap(1).await;
+    add_users(&corp, 2);
+    corp.server.add_group("old", &["user0", "user1"]);
+    corp.server.add_group("new", &["user1"]);
+    let _replica = add_replica(&corp).await;
+    corp.server.set_members("old", &["user1"]);
+    corp.server.set_members("new", &["user0", "user1"]);
+    corp.server.set("user0", "sn", &["Married"]);
+    corp.sync(json!({})).await;
+
+    corp.server.state().fault = Some(Fault::Down);
+    for request in [json!({"confirm": true}), json!({})] {
+        assert_eq!(corp.sync(request).await["state"], "held");
+        assert_eq!(corp.groups_of("user0").await, [""; 0]);
+        assert_eq!(corp.get("/users/user0").await["last_name"], "Married");
+    }
+
+    // The first server may just as well be the one that lags.
+    corp.server.state().fault = None;
+    corp.sync(json!({})).await;
+    assert_eq!(corp.groups_of("user0").await, [""; 0]);
 }
 
 #[tokio::test]

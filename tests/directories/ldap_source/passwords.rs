@@ -130,8 +130,21 @@ async fn parallel_guesses_at_all_nodes_do_not_lock_an_entry_without_a_user() {
 }
 
 #[tokio::test]
-async fn a_fine_grained_policy_replaces_the_domains_and_a_hidden_one_is_taken_for_strict() {
+async fn a_hidden_policy_is_taken_for_the_domains() {
+    let corp = Corp::locking_after("5", 1).await;
+    corp.server.set("ann", "msDS-ResultantPSO", &[&dn("hidden")]);
+
+    for _ in 0..5 {
+        corp.try_password("ann", "wrong").await.is(401);
+    }
+
+    assert_eq!(corp.server.state().binds.len(), 4);
+}
+
+#[tokio::test]
+async fn a_fine_grained_policy_replaces_the_domains_and_a_hidden_one_can_be_taken_for_strict() {
     let corp = Corp::locking_after("0", 1).await;
+    corp.change(json!({"assume_strict_lockout": true})).await;
     corp.server.set("ann", "msDS-ResultantPSO", &[&dn("strict")]);
     let binds_after_guesses = async || {
         for _ in 0..5 {

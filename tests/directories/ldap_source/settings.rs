@@ -202,7 +202,7 @@ async fn options_are_patched_configured_and_restored_to_their_defaults() {
     let options = json!({
         "poll_seconds": 0, "max_sync_age_minutes": 30, "follow_all_nesting": true, "change_passwords": true,
         "user_attributes": {"department": "department", "sshPublicKey": "altSecurityIdentities[]"},
-        "password_url": "https://passwords.stories.test/reset?from=sso",
+        "password_url": "https://passwords.stories.test/reset?from=sso", "assume_strict_lockout": true,
     });
     let options = options.as_object().unwrap();
     let mut provider = corp.settings();
@@ -256,6 +256,7 @@ async fn the_console_suggests_the_defaults_that_fit_the_server() {
         assert_eq!(shown["user_attributes"], json!({"team": "ou[]", "title": "title"}));
         assert_eq!(shown["groups_filter"].as_str().unwrap().contains("groupType"), is_windows);
         assert!(shown["change_passwords"] == is_windows && shown["follow_all_nesting"] == true, "{shown}");
+        assert_eq!(shown["assume_strict_lockout"], is_windows);
     }
 }
 

@@ -52,6 +52,7 @@ check_lockout_prevention() {
   has_failures hal 4
 
   # The service account may not read a fine-grained policy.
+  change_provider '{"assume_strict_lockout": true}'
   tool user create ida "$password"
   tool domain passwordsettings pso create strict 1 --account-lockout-threshold=3
   tool domain passwordsettings pso apply strict ida

@@ -33,6 +33,7 @@ pub(super) struct LdapOptionChanges {
     user_attributes: Option<BTreeMap<String, MappedAttribute>>,
     follows_all_nesting: Option<bool>,
     changes_passwords: Option<bool>,
+    assumes_strict_lockout: Option<bool>,
     password_url: Patch<ProviderUrl>,
 }
 
@@ -63,6 +64,7 @@ pub(super) fn describe(ldap: &Ldap, options: &LdapOptions) -> ProviderView {
         user_attributes: Some(mapped.collect()),
         follow_all_nesting: Some(options.follows_all_nesting),
         change_passwords: Some(options.changes_passwords),
+        assume_strict_lockout: Some(options.assumes_strict_lockout),
         password_url: options.password_url.as_ref().map(|url| url.as_str().to_owned()),
         migrate_passwords: Some(ldap.migrates_passwords),
         ..ProviderView::default()
@@ -117,6 +119,7 @@ impl LdapOptionChanges {
             user_attributes: take(&mut request.user_attributes).or(BTreeMap::new()).map(user_attributes),
             follows_all_nesting: request.follow_all_nesting.or(false),
             changes_passwords: request.change_passwords.or(false),
+            assumes_strict_lockout: request.assume_strict_lockout.or(false),
             password_url,
         })
     }
@@ -129,6 +132,7 @@ impl LdapOptionChanges {
             user_attributes: self.user_attributes.as_ref().unwrap_or(&before.user_attributes).clone(),
             follows_all_nesting: self.follows_all_nesting.unwrap_or(before.follows_all_nesting),
             changes_passwords: self.changes_passwords.unwrap_or(before.changes_passwords),
+            assumes_strict_lockout: self.assumes_strict_lockout.unwrap_or(before.assumes_strict_lockout),
             password_url: match &self.password_url {
                 Patch::Keep => before.password_url.clone(),
                 Patch::Remove => None,

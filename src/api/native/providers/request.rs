@@ -95,6 +95,11 @@ pub struct ProviderRequest {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     pub(super) change_passwords: Patch<bool>,
+    /// For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be read.
+    /// Default: `false`, which takes the domain's policy.
+    #[serde(default)]
+    #[schema(value_type = Option<bool>)]
+    pub(super) assume_strict_lockout: Patch<bool>,
     /// For LDAP: the URL at which users reset or change their password.
     #[serde(default)]
     #[schema(value_type = Option<String>)]
@@ -341,6 +346,7 @@ impl ProviderRequest {
             ("user_attributes", matches!(self.user_attributes, Patch::Set(_)), is_ldap),
             ("follow_all_nesting", matches!(self.follow_all_nesting, Patch::Set(_)), is_ldap),
             ("change_passwords", matches!(self.change_passwords, Patch::Set(_)), is_ldap),
+            ("assume_strict_lockout", matches!(self.assume_strict_lockout, Patch::Set(_)), is_ldap),
             ("password_url", matches!(self.password_url, Patch::Set(_)), is_ldap),
             ("issuer", self.issuer.is_some(), is_oauth),
             ("api_url", self.api_url.is_some(), is_oauth),

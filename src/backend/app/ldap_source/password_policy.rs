@@ -69,8 +69,12 @@ const MS_FROM_1601_TO_1970: u64 = 11_644_473_600_000;
 const SAMPLE: usize = 10;
 
 impl Policy {
-    /// If it cannot be read, a strict guess.
-    pub(super) fn lockout(&self) -> Lockout {
+    /// If it cannot be read, the domain's, or a strict guess.
+    pub(super) fn lockout(&self, assumes_strict: bool) -> Lockout {
+        if !assumes_strict {
+            return self.lockout.or(self.domain_lockout).unwrap_or(Lockout { threshold: 0, window_ms: 0 });
+        }
+
         let domain = self.domain_lockout.filter(|domain| domain.threshold > 0).unwrap_or(ASSUMED);
         self.lockout.unwrap_or(Lockout {
             threshold: domain.threshold.min(ASSUMED.threshold),
@@ -142,10 +146,12 @@ pub(super) async fn describe_lockout(
         let state = server.read_password_state(&person.dn).await?;
         let Some(lockout) = server.read_policy(&person.dn, &state).await?.lockout else {
             let policy = state.pso.as_deref().map_or_else(|| "of the domain".to_owned(), super::shorten);
-            return Ok(Some(format!(
-                "`bind_dn` may not read the lockout policy {policy}, so sign-ins pause after {} wrong passwords.",
-                ASSUMED.threshold - 1
-            )));
+            let effect = if server.options.assumes_strict_lockout {
+                format!("sign-ins pause after {} wrong passwords", ASSUMED.threshold - 1)
+            } else {
+                "wrong passwords can lock Windows accounts. `assume_strict_lockout` prevents that".to_owned()
+            };
+            return Ok(Some(format!("`bind_dn` may not read the lockout policy {policy}, so {effect}.")));
         };
         if lockout.threshold == 1 {
             return Ok(Some(
@@ -189,10 +195,11 @@ mod tests {
     #[test]
     fn an_unreadable_policy_is_at_least_as_strict_as_the_domains() {
         let guess = |threshold, window_ms| {
-            Policy { domain_lockout: Some(Lockout { threshold, window_ms }), ..Policy::default() }.lockout()
+            Policy { domain_lockout: Some(Lockout { threshold, window_ms }), ..Policy::default() }
+                .lockout(true)
         };
 
-        assert_eq!([guess(0, 1), guess(10, 1), Policy::default().lockout()], [ASSUMED; 3]);
+        assert_eq!([guess(0, 1), guess(10, 1), Policy::default().lockout(true)], [ASSUMED; 3]);
         assert_eq!(guess(2, u64::MAX), Lockout { threshold: 2, window_ms: u64::MAX });
     }
 }

@@ -54,8 +54,8 @@ struct Run<'r> {
 const MAX_ENTRIES: usize = 1_000_000;
 const MAX_BYTES: usize = 1 << 30;
 pub(super) const MAX_READING_TIME: Duration = Duration::from_mins(30);
-const MAY_LAG: &str =
-    "This server may lag behind the one that was read before, so the skipped entries stay as they are.";
+const MAY_LAG: &str = "This server may lag behind the one that was read before, so the skipped entries stay as they are. \
+    If that one is lost, make them the same here as in Conclave, and sync again.";
 /// The pause before a sync that the cluster has interrupted starts again.
 const PAUSE: Duration = Duration::from_secs(5);
 

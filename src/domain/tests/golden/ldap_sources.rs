@@ -162,6 +162,7 @@ pub(super) fn options() -> LdapOptions {
         user_attributes: [("a".to_owned(), MappedAttribute::parse("b[]"))].into(),
         follows_all_nesting: true,
         changes_passwords: false,
+        assumes_strict_lockout: true,
         password_url: Some(ProviderUrl::parse("password_url", "https://example.com/reset").unwrap()),
     }
 }

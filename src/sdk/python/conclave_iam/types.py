@@ -2457,6 +2457,10 @@ class IdentityProvider(TypedDict):
 
     api_url: NotRequired[str]
     """For GitHub: the URL of its API."""
+    assume_strict_lockout: NotRequired[bool]
+    """For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be
+    read.
+    """
     attributes: NotRequired[dict[str, str]]
     """The names of attributes that differ from the defaults."""
     bind_dn: NotRequired[str]
@@ -2605,6 +2609,10 @@ class IdentityProviderSettings(TypedDict):
 
     api_url: NotRequired[str | None]
     """For GitHub Enterprise Server: the URL of its API, `https://HOST/api/v3`. It cannot change."""
+    assume_strict_lockout: NotRequired[bool | None]
+    """For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be
+    read. Default: `false`, which takes the domain's policy.
+    """
     attributes: NotRequired[dict[str, str] | None]
     """The names of attributes that differ from the defaults. For LDAP, the keys are `id` (which cannot change),
     `login`, `email`, `given_name`, `family_name` and `group_name`. For SAML, they are `email`, `given_name`,
@@ -4125,6 +4133,10 @@ class NewIdentityProvider(TypedDict):
 
     api_url: NotRequired[str | None]
     """For GitHub Enterprise Server: the URL of its API, `https://HOST/api/v3`. It cannot change."""
+    assume_strict_lockout: NotRequired[bool | None]
+    """For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be
+    read. Default: `false`, which takes the domain's policy.
+    """
     attributes: NotRequired[dict[str, str] | None]
     """The names of attributes that differ from the defaults. For LDAP, the keys are `id` (which cannot change),
     `login`, `email`, `given_name`, `family_name` and `group_name`. For SAML, they are `email`, `given_name`,
@@ -4312,8 +4324,8 @@ class NewLdapSync(TypedDict):
 
     confirm: NotRequired[bool | None]
     """Disables missing users and empties missing groups, however many they are, after a sync was `held`. Members,
-    email addresses and names that cannot be read count as deleted. It never enables a user from a server that may
-    lag behind. Default: `false`.
+    email addresses and names that cannot be read count as deleted. At a server that may lag behind, it only
+    removes users, groups and memberships. Default: `false`.
     """
     dry_run: NotRequired[bool | None]
     """Only reports what would change. This also works while the provider is disabled. Default: `false`."""

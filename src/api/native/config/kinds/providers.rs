@@ -206,6 +206,7 @@ fn defaults(kind: ProviderKind) -> Value {
             "user_attributes": {},
             "follow_all_nesting": false,
             "change_passwords": false,
+            "assume_strict_lockout": false,
             "password_url": null,
             "migrate_passwords": false,
         }),

@@ -39,7 +39,8 @@ impl SignIn<'_> {
             return Ok(self.server.check_password(&person.dn, password).await?);
         }
 
-        let lockout = self.server.read_policy(&person.dn, &state).await?.lockout();
+        let policy = self.server.read_policy(&person.dn, &state).await?;
+        let lockout = policy.lockout(self.server.options.assumes_strict_lockout);
         if let Some(restriction) = self.find_restriction(&state, lockout).await? {
             return Ok(Bound::Denied(restriction));
         }

@@ -10,7 +10,7 @@ use super::listing::Listing;
 use crate::app::Failure;
 use crate::app::scans::Scans;
 use crate::domain::directory::ldap::sync::{MAX_NAMED, MAX_UNHELD, State};
-use crate::domain::directory::ldap::{self, Change, Skip};
+use crate::domain::directory::ldap::{self, Change};
 use crate::domain::{AccountId, GroupId, Principal, UserId, group};
 
 /// The members that one group would lose.
@@ -102,10 +102,8 @@ impl Run<'_> {
             let wanted: BTreeSet<UserId> = people.iter().filter_map(|person| *users.get(*person)?).collect();
             let current = list_members(self.scans, &self.writer.start, account, id).await?;
             let joining: Vec<UserId> = wanted.difference(&current).copied().collect();
-            match self.writer.add_members(id, &joining).await? {
-                Some(skip @ Skip::MayBeOutdated) => self.report_skip(&group.dn, &skip),
-                Some(skip) => self.skip(&group.dn, &format!("a member was left out: {skip}")),
-                None => {}
+            if let Some(skip) = self.writer.add_members(id, &joining).await? {
+                self.skip(&group.dn, &format!("a member was left out: {skip}"));
             }
 
             let leaving = current.difference(&wanted).filter(|user| !kept.contains(user));

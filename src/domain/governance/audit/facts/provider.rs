@@ -51,6 +51,7 @@ impl Facts {
             user_attributes,
             follows_all_nesting,
             changes_passwords,
+            assumes_strict_lockout,
             password_url,
         } = options;
 
@@ -61,6 +62,7 @@ impl Facts {
             .with("max_sync_age_minutes", max_sync_age_minutes)
             .with_flag("follow_all_nesting", *follows_all_nesting)
             .with_flag("change_passwords", *changes_passwords)
+            .with_flag("assume_strict_lockout", *assumes_strict_lockout)
             .with_value("password_url", password_url.as_ref().map(|url| Value::public_url(url.as_str())))
     }
 }

@@ -1,6 +1,6 @@
 //! Groups of an LDAP provider. Nodes flatten them, so they contain only users.
 //!
-//! A group is never deleted, and never taken over by its name: its roles would go with it.
+//! A membership counts as part of its user's state. A group is never deleted, and never taken over by its name: its roles would go with it.
 
 use serde::{Deserialize, Serialize};
 
@@ -89,7 +89,7 @@ pub(super) fn retire(
         return Ok(Outcome::default());
     }
     let subject = groups::managed(context.rows, context.account, id)?.and_then(|row| row.external_id);
-    if !subject.as_ref().map_or(Ok(true), |subject| source.is_trusted(context, subject))? {
+    if !subject.as_ref().map_or(Ok(true), |subject| source.may_remove(context, subject))? {
         return Ok(Skip::MayBeOutdated.into());
     }
 
@@ -120,7 +120,8 @@ pub(super) fn add_members(
         if users::manager_of(context.rows, context.account, *user)? != Some(source.directory.id) {
             continue;
         }
-        if !is_trusted_for(context, source, *user)? {
+        let subject = subject_of(context.rows, context.account, source.provider.uid, *user)?;
+        if !subject.map_or(Ok(true), |subject| source.is_trusted(context, &subject))? {
             let is_member = group::is_member(context.rows, context.account, group, &Principal::User(*user));
             outcome.skip =
                 outcome.skip.or((!is_member && !is_leaver(context, *user)?).then_some(Skip::MayBeOutdated));
@@ -155,7 +156,10 @@ pub(super) fn remove_members(
         if !group::is_member(context.rows, context.account, group, &Principal::User(*user)) {
             continue;
         }
-        if is_trusted_for(context, source, *user)? || is_leaver(context, *user)? {
+        let subject = subject_of(context.rows, context.account, source.provider.uid, *user)?;
+        if subject.map_or(Ok(true), |subject| source.may_remove(context, &subject))?
+            || is_leaver(context, *user)?
+        {
             group::remove(context, group, &Principal::User(*user))?;
             record(context, source, "group.remove-member", group, *user)?;
             outcome.counts.members_removed += 1;
@@ -223,12 +227,6 @@ fn is_leaver(context: &Context<'_>, user: UserId) -> Result<bool, Rejection> {
     Ok(users::disabled_by(context.rows, context.account, user)?.is_some())
 }
 
-/// A membership counts as part of its user's state.
-fn is_trusted_for(context: &Context<'_>, source: &Source<'_>, user: UserId) -> Result<bool, Rejection> {
-    let subject = subject_of(context.rows, context.account, source.provider.uid, user)?;
-    subject.map_or(Ok(true), |subject| source.is_trusted(context, &subject))
-}
-
 fn record(
     context: &mut Context<'_>,
     source: &Source<'_>,
@@ -236,10 +234,12 @@ fn record(
     group: GroupId,
     user: UserId,
 ) -> Result<(), Rejection> {
-    if let Some(subject) = subject_of(context.rows, context.account, source.provider.uid, user)?
-        && source.is_trusted(context, &subject)?
-    {
-        source.record_change(context, &subject, None)?;
+    if let Some(subject) = subject_of(context.rows, context.account, source.provider.uid, user)? {
+        if source.is_trusted(context, &subject)? {
+            source.record_change(context, &subject, None)?;
+        } else if !is_leaver(context, user)? {
+            source.record_conflict(context, &subject)?;
+        }
     }
     audit::append_beside(
         context,

@@ -23,6 +23,8 @@ pub struct LdapOptions {
     pub follows_all_nesting: bool,
     /// Whether the sign-in page changes an expired password at the server.
     pub changes_passwords: bool,
+    /// Whether a lockout policy that cannot be read is taken for a strict one, and not for the domain's.
+    pub assumes_strict_lockout: bool,
     /// Where users reset or change their password.
     pub password_url: Option<ProviderUrl>,
 }
@@ -98,6 +100,7 @@ impl Default for LdapOptions {
             user_attributes: BTreeMap::new(),
             follows_all_nesting: false,
             changes_passwords: false,
+            assumes_strict_lockout: false,
             password_url: None,
         }
     }

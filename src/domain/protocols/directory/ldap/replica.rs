@@ -13,14 +13,15 @@
 //! | otherwise | it may lag |
 //!
 //! A server that may lag can still disable a user and report a newer password. It becomes current when a sync finds that it
-//! agrees with all that is stored. A confirmed sync follows it too, except that it enables nobody.
+//! agrees with all that is stored. A confirmed sync also removes the users, groups and memberships that it lacks, and never
+//! takes anything else from it: an older membership, address or SSH key could give access to the wrong person.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::change::Source;
 use super::{Ldap, LdapUrl, find_user};
-use crate::directory::{ExternalName, leavers};
+use crate::directory::ExternalName;
 use crate::federation::{Provider, identity};
 use crate::rows::tables;
 use crate::{AccountId, Context, ProviderUid, Read, Rejection, ServiceId, Stored};
@@ -133,20 +134,17 @@ impl Source<'_> {
         context: &Context<'_>,
         subject: &ExternalName,
     ) -> Result<bool, Rejection> {
-        let (rows, account) = (&*context.rows, context.account);
         let Some(replica) = self.replica else { return Ok(true) };
-        if replica.is_current(rows, (account, self.provider), subject)? {
-            return Ok(true);
-        }
-        if !replica.is_confirmed {
-            return Ok(false);
-        }
+        replica.is_current(context.rows, (context.account, self.provider), subject)
+    }
 
-        // Whoever confirms that many people have left does not mean to bring others back.
-        Ok(match find_user(rows, account, self.provider.uid, subject)? {
-            Some(id) => leavers::find(rows, account, id)?.is_none(),
-            None => super::find_group(rows, account, self.provider.uid, subject)?.is_some(),
-        })
+    /// Whether what the server lacks is removed. Whoever confirms that people have left does not mean to bring anything back.
+    pub(super) fn may_remove(
+        &self,
+        context: &Context<'_>,
+        subject: &ExternalName,
+    ) -> Result<bool, Rejection> {
+        Ok(self.replica.is_some_and(|replica| replica.is_confirmed) || self.is_trusted(context, subject)?)
     }
 
     /// Whether an entry was last changed before the one that has enabled its user again.
@@ -181,6 +179,26 @@ impl Source<'_> {
 
         let enabled_at = enabled_at.unwrap_or(before.enabled_at);
         let after = Evidence { shown_by: vec![replica.id], position, enabled_at };
+        tables::LDAP_EVIDENCE.put(context.rows, context.account, &key(self.provider.uid, subject), &after)
+    }
+
+    /// Call this after a confirmed removal at a server that may lag. No server has shown the resulting state, so none is current
+    /// until it agrees, or has received what both had.
+    pub(super) fn record_conflict(
+        &self,
+        context: &mut Context<'_>,
+        subject: &ExternalName,
+    ) -> Result<(), Rejection> {
+        let before = find(context.rows, context.account, self.provider.uid, subject)?;
+        let (Some(replica), Some(before)) = (self.replica, before) else { return Ok(()) };
+
+        let mut position = replica.position.clone();
+        position.extend(before.value.position.iter().filter(|earlier| !replica.position.contains(earlier)));
+        if replica.position.is_empty() || before.value.position.is_empty() || position.len() > MAX_COUNTERS {
+            position.clear();
+        }
+
+        let after = Evidence { shown_by: Vec::new(), position, ..before.value };
         tables::LDAP_EVIDENCE.put(context.rows, context.account, &key(self.provider.uid, subject), &after)
     }
 

@@ -264,7 +264,7 @@ pub(super) fn disable(
     let Some(subject) = subject else { return Ok(Outcome::default()) };
     let is_news =
         disabled_at.map(|at| source.predates_enabling(context, &subject, at)).transpose()? == Some(false);
-    if !is_news && !source.is_trusted(context, &subject)? {
+    if !is_news && !source.may_remove(context, &subject)? {
         let is_active = leavers::find(context.rows, context.account, id)?.is_none();
         return Ok(Outcome { skip: is_active.then_some(Skip::MayBeOutdated), ..Outcome::default() });
     }

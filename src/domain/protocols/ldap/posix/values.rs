@@ -18,8 +18,10 @@ pub const UID_NUMBER: &str = "uidNumber";
 pub const GID_NUMBER: &str = "gidNumber";
 pub const HOME_DIRECTORY: &str = "homeDirectory";
 pub const LOGIN_SHELL: &str = "loginShell";
+/// An import sets this if the user may have written the other values. None of them counts until an administrator removes it.
+const UNVERIFIED: &str = "posixUnverified";
 /// All attributes that decide who a user is on a host.
-pub const KEYS: [&str; 5] = [UID_NUMBER, GID_NUMBER, HOME_DIRECTORY, LOGIN_SHELL, ssh_key::KEY];
+pub const KEYS: [&str; 6] = [UID_NUMBER, GID_NUMBER, HOME_DIRECTORY, LOGIN_SHELL, ssh_key::KEY, UNVERIFIED];
 
 /// The highest number that a range can have.
 pub const MAX_NUMBER: u32 = LAST;
@@ -67,9 +69,13 @@ pub(crate) fn store_ranges(
     tables::CLIENT_ID_RANGES.set(context.rows, context.account, client.as_str().as_bytes(), ranges.as_ref())
 }
 
+fn is_verified(attributes: &Attributes) -> bool {
+    attributes.member(UNVERIFIED).is_none()
+}
+
 /// A JSON number or a string of digits, as a directory stores it. Never 0, which is the superuser.
 pub(super) fn read_number(attributes: &Attributes, key: &str) -> Option<u32> {
-    let value = attributes.member(key)?;
+    let value = attributes.member(key).filter(|_| is_verified(attributes))?;
     let digits = attributes::unquote(value).unwrap_or(value);
     let number = digits.parse().ok().filter(|_| digits.bytes().all(|byte| byte.is_ascii_digit()))?;
     (1..=MAX_NUMBER).contains(&number).then_some(number)
@@ -78,7 +84,8 @@ pub(super) fn read_number(attributes: &Attributes, key: &str) -> Option<u32> {
 /// An absolute path that fits one field of `passwd`. A backslash starts a JSON escape.
 fn read_path<'a>(attributes: &'a Attributes, key: &str) -> Option<&'a str> {
     let path = attributes::unquote(attributes.member(key)?)?;
-    let is_valid = path.starts_with('/')
+    let is_valid = is_verified(attributes)
+        && path.starts_with('/')
         && path.len() <= MAX_PATH_BYTES
         && !path.contains(|c: char| c.is_control() || c.is_whitespace() || matches!(c, ':' | '\\'))
         && !path.split('/').any(|segment| segment == "..");
@@ -141,7 +148,8 @@ impl PosixValues<'_> {
 
     pub fn ssh_keys(&self, user: UserId) -> Result<Vec<String>, Rejection> {
         let stored = attributes::of(self.rows, self.account, user)?;
-        Ok(ssh_key::list(&stored).iter().map(|key| key.line.to_owned()).collect())
+        let keys = if is_verified(&stored) { ssh_key::list(&stored) } else { Vec::new() };
+        Ok(keys.iter().map(|key| key.line.to_owned()).collect())
     }
 
     /// Whether a user without a `gidNumber` had this UID before anybody had it as a GID.

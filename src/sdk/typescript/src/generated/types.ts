@@ -2427,6 +2427,11 @@ export interface IdentityPage {
 export interface IdentityProvider {
   /** For GitHub: the URL of its API. */
   api_url?: string;
+  /**
+   * For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be
+   * read.
+   */
+  assume_strict_lockout?: boolean;
   /** The names of attributes that differ from the defaults. */
   attributes?: { [key: string]: string };
   /** For LDAP: the service account that searches. Missing if searches are anonymous. */
@@ -2573,6 +2578,11 @@ export interface IdentityProviderPage {
 export interface IdentityProviderSettings {
   /** For GitHub Enterprise Server: the URL of its API, `https://HOST/api/v3`. It cannot change. */
   api_url?: string | null;
+  /**
+   * For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be
+   * read. Default: `false`, which takes the domain's policy.
+   */
+  assume_strict_lockout?: boolean | null;
   /**
    * The names of attributes that differ from the defaults. For LDAP, the keys are `id` (which cannot change),
    * `login`, `email`, `given_name`, `family_name` and `group_name`. For SAML, they are `email`, `given_name`,
@@ -4076,6 +4086,11 @@ export interface NewIdentityProvider {
   /** For GitHub Enterprise Server: the URL of its API, `https://HOST/api/v3`. It cannot change. */
   api_url?: string | null;
   /**
+   * For Active Directory: whether sign-ins pause after two wrong passwords if the user's lockout policy cannot be
+   * read. Default: `false`, which takes the domain's policy.
+   */
+  assume_strict_lockout?: boolean | null;
+  /**
    * The names of attributes that differ from the defaults. For LDAP, the keys are `id` (which cannot change),
    * `login`, `email`, `given_name`, `family_name` and `group_name`. For SAML, they are `email`, `given_name`,
    * `family_name` and `groups`.
@@ -4284,8 +4299,8 @@ export interface NewJoinToken {
 export interface NewLdapSync {
   /**
    * Disables missing users and empties missing groups, however many they are, after a sync was `held`. Members,
-   * email addresses and names that cannot be read count as deleted. It never enables a user from a server that may
-   * lag behind. Default: `false`.
+   * email addresses and names that cannot be read count as deleted. At a server that may lag behind, it only
+   * removes users, groups and memberships. Default: `false`.
    */
   confirm?: boolean | null;
   /** Only reports what would change. This also works while the provider is disabled. Default: `false`. */
