@@ -1,7 +1,7 @@
 //! SAML 2.0 Web Browser SSO for both roles: messages, bindings, metadata, XML signatures and XML encryption.
 //!
 //! This crate does no I/O and has no clock: times and IDs are arguments. [`idp`] has the messages of an identity provider,
-//! [`sp`] those of a service provider. `docs/internals/xml-signatures.md` lists the eight rules that comments here refer to.
+//! [`sp`] those of a service provider. `docs/internals/architecture.md` lists the eight rules that comments here refer to.
 //!
 //! # Why not an existing crate
 //!

@@ -4,7 +4,7 @@
 usage: replay.py PROGRAM
 
 New fields are fine. Any other difference fails, unless exceptions.toml lists it. Each exception must be needed, and
-docs/reference/upgrade-checks.md must name it. record.py records the requests. Standard library only.
+docs/operate/upgrades.md must name it. record.py records the requests. Standard library only.
 """
 
 import argparse
@@ -48,7 +48,7 @@ from saml_peers import (
 from scim_peers import ScimServer
 
 HERE = pathlib.Path(__file__).resolve().parent
-PAGE = HERE.parents[1] / "docs/reference/upgrade-checks.md"
+PAGE = HERE.parents[1] / "docs/operate/upgrades.md"
 SETTINGS = {"bootstrap_admin_username": "admin", "bootstrap_admin_password": f"{PASSWORD}!", **CHEAP_HASHES}
 # The mocks of SMS, LDAP and SCIM have this name. The IP address stays forbidden, so nothing is sent there.
 SETTINGS["outbound_allow"] = ["localhost"]

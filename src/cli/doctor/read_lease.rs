@@ -62,7 +62,7 @@ fn check_length(leases: &Leases, round_trip_us: u64, request_timeout: Duration) 
 }
 
 const NAME: &str = "read leases";
-const MANUAL: &str = "docs/operate/read-leases.md";
+const MANUAL: &str = "docs/operate/regions.md";
 const FAR: Duration = Duration::from_millis(10);
 /// 150 ms, with room for jitter.
 const MOST_FOR_ONE_SECOND: Duration = Duration::from_millis(175);

@@ -18,8 +18,8 @@ from shell import BlockError, Python, Shell
 
 PROJECT = Path(__file__).resolve().parents[3]
 SIDECARS = PROJECT / "tests/docs"
-# These pages need a running cluster and their clients: `tests/run coming_from` runs them.
-COMPATIBLE_APIS = ("katamari-iam", "keystone", "rodmena-auth", "root-and-iam-user")
+# These pages need a running cluster and the clients of older systems: `tests/run coming_from` runs them.
+COMPATIBLE_APIS = ("compatible-apis", "katamari-iam", "keystone", "rodmena-auth", "root-and-iam-user")
 LOCAL_PORT = re.compile(r"(?:(?<=127\.0\.0\.1:)|(?<=localhost:))\d+")
 
 
@@ -52,7 +52,7 @@ class Run:
 
     def read_sidecar(self) -> None:
         """Sources the page's sidecar, whose directives end up in a file."""
-        sidecar = SIDECARS / name_of(self.page).removeprefix("docs/")
+        sidecar = SIDECARS / name_of(self.page).removeprefix("tests/").removeprefix("docs/")
         for script in (SIDECARS / "lib.sh", sidecar.with_suffix(".sh")):
             if script.exists():
                 self.step(script.name, script.read_text(encoding="utf-8"))
@@ -255,7 +255,8 @@ def main() -> int:
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 
-    manual = [page for page in sorted(PROJECT.glob("docs/**/*.md")) if page.stem not in COMPATIBLE_APIS]
+    found = sorted([*PROJECT.glob("docs/**/*.md"), *SIDECARS.glob("examples/*.md")])
+    manual = [page for page in found if page.stem not in COMPATIBLE_APIS]
     pages = [PROJECT / name for name in options.pages] or [PROJECT / "README.md", *manual]
     nodes = [options.port + node for node in range(options.running_nodes)]
     with tempfile.TemporaryDirectory(prefix="guide-cache-") as cache:

@@ -5,6 +5,8 @@
 #
 # A PAGE is a path such as docs/connect/web.md. The default is all pages, except those of the compatible APIs.
 #
+# tests/docs/examples/ has further pages, which are only tests. Each has its sidecar beside it.
+#
 # Needs Python 3 with pip, curl and jq. BIN is the binary to test. PORT [18680] to PORT + 29, and the ports 1000 above,
 # must be free. VERBOSE=1 prints each block's real output, KEEP=1 keeps the directories with their logs.
 #

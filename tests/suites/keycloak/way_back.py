@@ -9,7 +9,7 @@ from attempts import accepts_secret, expect_user
 from conclave import Account
 from wire import REALM, WORK
 
-MANUAL = Path(__file__).parents[3] / "docs/reference/export-formats.md"
+MANUAL = Path(__file__).parents[3] / "docs/administer/export.md"
 PORTAL = Client("portal")
 
 

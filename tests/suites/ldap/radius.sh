@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# FreeRADIUS checks passwords and groups with the configuration of docs/connect/radius.md. Sourced by run.sh.
+# FreeRADIUS checks passwords and groups with the configuration of docs/connect/ldap.md. Sourced by run.sh.
 
 # configure_radius DIRECTORY PORT: Debian's configuration, with one site on loopback in place of its own.
 configure_radius() {

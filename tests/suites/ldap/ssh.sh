@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# sshd signs users in through SSSD, with the keys and numbers in their attributes, as in docs/connect/linux.md. Sourced by run.sh.
+# sshd signs users in through SSSD, with the keys and numbers in their attributes, as in docs/connect/ldap.md. Sourced by run.sh.
 
 # start_sshd DIRECTORY PORT: beside SSSD, in its mount namespace.
 start_sshd() {

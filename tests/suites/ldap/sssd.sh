@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# SSSD resolves users and groups, and signs users in, with the configuration of docs/connect/linux.md. Sourced by run.sh.
+# SSSD resolves users and groups, and signs users in, with the configuration of docs/connect/ldap.md. Sourced by run.sh.
 
 # start_sssd DIRECTORY BASE SECRET IGNORE_GROUP_MEMBERS: in a mount namespace of its own, in which `inside` runs a command.
 start_sssd() {

@@ -10,7 +10,7 @@ Condition = dict[str, list[str]]
 
 
 def read_alerts() -> dict[str, Condition]:
-    guide = (ROOT / "docs/guides/siem.md").read_text()
+    guide = (ROOT / "docs/administer/siem.md").read_text()
     (table,) = re.findall(
         r"\| Alert on \| Condition \|\n\|[-|]+\n(.*?)\n\n", guide, re.DOTALL
     )

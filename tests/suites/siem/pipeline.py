@@ -17,7 +17,7 @@ TOKEN = "token-of-the-test"
 
 
 def read_guide(before: str, after: str) -> str:
-    guide = (ROOT / "docs/guides/siem.md").read_text()
+    guide = (ROOT / "docs/administer/siem.md").read_text()
     (text,) = re.findall(f"{before}\n(.*?\n){after}\n", guide, re.DOTALL)
     return text.replace(":8088", f":{RECEIVER_PORT}").replace("$SIEM_TOKEN", TOKEN)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The sample company's events reach a SIEM through rsyslog across a leader change, and are valid OCSF.
 #
-# The receiver, the webhook and rsyslog's configuration are those of docs/guides/siem.md.
+# The receiver, the webhook and rsyslog's configuration are those of docs/administer/siem.md.
 # PORT [19330] to PORT + 20, and the ports 1000 and 2000 above, must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"

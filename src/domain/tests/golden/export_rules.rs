@@ -150,7 +150,7 @@ fn each_table_has_one_export_rule() {
 
 #[test]
 fn the_manual_names_each_restriction_that_a_copy_loses() {
-    let manual = include_str!("../../../../docs/reference/export-formats.md");
+    let manual = include_str!("../../../../docs/administer/export.md");
     for (_, row, _) in RULES.iter().filter(|(rule, ..)| *rule == Warned) {
         assert!(manual.contains(&format!("\n| {row} |")), "{row}");
     }

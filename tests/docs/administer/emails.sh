@@ -1,5 +1,0 @@
-# shellcheck shell=bash
-prepare() {
-  sign_in_cli
-  create_user amara
-}

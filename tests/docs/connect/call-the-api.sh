@@ -1,2 +1,0 @@
-# shellcheck shell=bash
-prepare() { sign_in_cli; }

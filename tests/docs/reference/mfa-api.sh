@@ -1,4 +1,0 @@
-# shellcheck shell=bash
-needs oathtool
-
-prepare() { create_user maya; }
