@@ -1,4 +1,4 @@
-//! The lines of a file. Their members are an interface, which `docs/administer/export.md` describes.
+//! The lines of a file. Their members are an interface, which `docs/reference/import-formats.md` describes.
 
 use std::collections::BTreeMap;
 

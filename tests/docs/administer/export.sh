@@ -9,3 +9,4 @@ prepare() {
 
 before 'conclave login' unset CONCLAVE_URL CONCLAVE_ACCOUNT CONCLAVE_TOKEN
 after 'fernway-realm.json' grep -q argon2 fernway-realm.json
+after 'users.jsonl' grep -q mara@example.com users.jsonl

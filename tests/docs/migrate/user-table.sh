@@ -25,3 +25,9 @@ all_sign_in() {
   for name in mara md5 sha1 sha256; do sign_in "$name@example.com" KettleOnShelf9; done
 }
 after 'conclave import users.csv' all_sign_in
+
+an_export_has_the_new_hash() {
+  conclave export --format conclave --with-passwords --out account.jsonl
+  jq -se 'any(.legacy_id == "42" and (.password_hash | startswith("$argon2id$")))' account.jsonl
+}
+after 'conclave app create' an_export_has_the_new_hash

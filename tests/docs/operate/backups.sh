@@ -1,5 +1,4 @@
 # shellcheck shell=bash
-varies '(?<=revision  )\d+'
 rewrite /var/lib/conclave/data "$PWD/restored"
 rewrite s3://acme-backups/conclave "$SCRATCH/target"
 mkdir -p "$SCRATCH/target"

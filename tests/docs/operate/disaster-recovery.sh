@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 own_nodes
 rewrite /var/lib/conclave/data node-3
-varies '(?<=here  )\d+|(?<=revision  )\d+|\d+(?= log entries)' '\S*node-3'
+varies '(?<=here  )\d+' '\S*node-3'
 
 prepare() {
   start_three_nodes
@@ -12,8 +12,8 @@ prepare() {
 }
 
 # Without a terminal, the command prints its preview and fails.
-preview() { if conclave recover --from-this-node; then return 1; fi; }
+preview() { if conclave node recover --from-this-node; then return 1; fi; }
 instead $'--from-this-node\n' preview
 
 start_the_survivor() { run_node 3; eventually conclave health; }
-before 'conclave members' start_the_survivor
+before 'conclave node members' start_the_survivor

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs the rehearsal. What the page does in the console is done through the API here.
+# Runs the rehearsal. What an administrator does in the console is done through the API here.
 own_nodes
 needs oathtool
 varies '(?<=yes) .*'
@@ -8,7 +8,7 @@ rewrite ' --user conclave --password-file smtp-password' ''
 URL=http://localhost:8080 ACCOUNT=default
 
 prepare() { start_smtp; }
-after 'conclave token create' eventually members_show '^3 voters, can lose 1'
+after 'conclave node token create' eventually members_show '^3 voters, can lose 1'
 
 rewrite /media/safe/conclave.kek copy.kek
 before 'keys confirm' cp node-1.kek copy.kek

@@ -8,6 +8,7 @@ prepare() {
   conclave openid base "$URL"
   create_account
   api POST clients '{"name": "Wiki"}'
+  sign_in_cli
 }
 
 reload_everywhere() {

@@ -13,4 +13,4 @@ move_all_nodes() {
   for node in "${new[@]}"; do eventually members_show "$node"; done
   eventually members_show '^3 voters, can lose 1'
 }
-before 'conclave members' move_all_nodes
+before 'conclave node members' move_all_nodes

@@ -1,9 +1,12 @@
 # shellcheck shell=bash
 
-# Only the first administrator is an operator, and setup has created one.
-[ "$MODE" != setup ] || rewrite 'operate  maya' 'operate  admin'
-
 prepare() {
   conclave admin create --username maya
   conclave admin create --username ben
 }
+
+only_the_rescuer_was_added() {
+  conclave operator list | grep '^operate  *rescue'
+  if conclave operator list | grep ' ben '; then return 1; fi
+}
+after 'operator add rescue' only_the_rescuer_was_added

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 own_nodes
-varies 'node \d+ leads'
 prepare() { start_three_nodes; }
 
 # join_as N FILE SUMMARY: the new machine.
@@ -12,18 +11,18 @@ join_as() {
   eventually members_show "$3"
 }
 instead 'join - < join-token' join_as 4 join-token '^4 voters'
-before 'conclave replace' stop_node 3 KILL
+before 'conclave node replace' stop_node 3 KILL
 instead 'join - < replacement-token' join_as 5 replacement-token '^3 voters, can lose 1'
 
 revoke_an_unused_token() {
-  conclave token create > /dev/null 2>&1
-  conclave token revoke "$(conclave token list | awk '$2 == "open" { print $1 }')"
+  conclave node token create > /dev/null 2>&1
+  conclave node token revoke "$(conclave token list | awk '$2 == "open" { print $1 }')"
 }
-before 'conclave demote' revoke_an_unused_token
+before 'conclave node demote' revoke_an_unused_token
 
 quorum_is_protected() {
   stop_node 5 KILL
   eventually members_show '^3 voters, can lose 0'
-  if conclave remove 2; then return 1; fi
+  if conclave node remove 2; then return 1; fi
 }
 after 'join - < replacement-token' quorum_is_protected

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The examples of docs/migrate/, for clients of older systems, against a fresh cluster of three real processes, each
-# page once on each node. Fails on any difference from what a page says is printed.
+# The examples of docs/migrate/compatible-apis.md and of the older systems' own READMEs, against a fresh cluster of three real
+# processes, each page once on each node. Fails on any difference from what a page says is printed.
 # The clients themselves (httpx, auth) come from PyPI.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
@@ -31,5 +31,5 @@ say "three nodes, their first administrator, and a key for a program"
 
 export PATH=$venv/bin:$PATH PYTHONPATH=$here/scripts/coming_from PYTHONDONTWRITEBYTECODE=1
 python3 "$here/tests/suites/guide/main.py" --binary "$bin" --port "$port" --running-nodes 3 \
-  "$here"/docs/migrate/{katamari-iam,keystone,rodmena-auth,root-and-iam-user}.md
+  "$here"/docs/migrate/compatible-apis.md "$here"/tests/docs/examples/{katamari-iam,keystone,rodmena-auth,root-and-iam-user}.md
 say "coming from older systems: all pages hold on all nodes"
