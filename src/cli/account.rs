@@ -30,6 +30,9 @@ pub(super) enum AccountCommand {
         /// Read the root user's password from standard input. Without this flag, a password is generated and printed.
         #[arg(long)]
         password_stdin: bool,
+        /// Enable the protections that the account `default` has, such as strict delegation. The console always does.
+        #[arg(long)]
+        safe_defaults: bool,
     },
     /// Manage tenant creation tokens, with which programs create accounts.
     #[command(subcommand)]
@@ -165,10 +168,14 @@ const PATH: &str = "/v1/cluster/accounts";
 
 pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(), Failure> {
     match command {
-        AccountCommand::Create { email, slug, password_stdin, .. } => {
+        AccountCommand::Create { email, slug, password_stdin, safe_defaults, .. } => {
             let password = secret_input::password(*password_stdin)?;
-            let body =
-                Secret::new(json!({"email": email, "slug": slug, "password": password.expose()}).to_string());
+            let mut body = json!({"email": email, "slug": slug, "password": password.expose()});
+            // A node of an earlier release rejects the field.
+            if let Some(fields) = body.as_object_mut().filter(|_| *safe_defaults) {
+                fields.insert("safe_defaults".to_owned(), true.into());
+            }
+            let body = Secret::new(body.to_string());
             let Created { account } =
                 operator::read(&operator::send(config, "POST", PATH, Some(body.expose())).await?)?;
             let slug = account.slug.map(|slug| format!(" ({slug})")).unwrap_or_default();

@@ -12,6 +12,7 @@
 mod account;
 mod local;
 mod save;
+mod spool;
 mod target;
 mod test_copy;
 
@@ -32,6 +33,9 @@ use crate::config::Config;
 use crate::domain::audit::block::{block_of, number_of};
 use crate::domain::audit::{Block, Chain};
 use crate::domain::{restore, rows};
+use crate::output::is_standard_stream;
+use crate::terminal::note;
+use spool::Spool;
 
 /// What `backup` does.
 #[derive(Debug, Subcommand)]
@@ -41,7 +45,7 @@ pub(super) enum BackupCommand {
     Save {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Backup file to write.
+        /// Backup file to write, or `-` for standard output.
         file: PathBuf,
         /// Save only this account.
         #[arg(long, value_name = "ID")]
@@ -54,7 +58,7 @@ pub(super) enum BackupCommand {
     Verify {
         #[command(flatten)]
         place: PlaceArgs,
-        /// Backup file, or backup target: `s3://BUCKET/PREFIX` or a directory.
+        /// Backup file, `-` for standard input, or backup target: `s3://BUCKET/PREFIX` or a directory.
         source: PathBuf,
         /// Verify only this history of the target: its ID or that of its cluster.
         #[arg(long, value_name = "ID")]
@@ -94,7 +98,7 @@ pub(super) enum BackupCommand {
 pub(super) struct RestoreArgs {
     #[command(flatten)]
     place: PlaceArgs,
-    /// Backup file, or backup target: `s3://BUCKET/PREFIX` or a directory.
+    /// Backup file, `-` for standard input, or backup target: `s3://BUCKET/PREFIX` or a directory.
     source: PathBuf,
     #[command(flatten)]
     point: target::PointArgs,
@@ -146,6 +150,15 @@ impl BackupCommand {
 
 pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Failure> {
     match command {
+        BackupCommand::Save { file, account, json, .. } if is_standard_stream(&file) => {
+            let report = save::to_stdout(&config, account.as_deref()).await?;
+            note(&if json {
+                serde_json::to_string(&report)?
+            } else {
+                format!("Saved revision {}", report.revision)
+            });
+            Ok(())
+        }
         BackupCommand::Save { file, account, json, .. } => {
             let report = save::run(&config, &file, account.as_deref()).await?;
             print(&report, json, "is saved")
@@ -154,6 +167,12 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
             Box::pin(target::verify(&config, &source, history.as_deref(), json)).await
         }
         BackupCommand::Verify { source, history: Some(_), .. } => Err(not_a_target(&source, "--history")),
+        BackupCommand::Verify { source, history: None, json, .. } if is_standard_stream(&source) => {
+            let keys = KeyRing::given(KeySource::of(&config))?;
+            let spool = Spool::read_stdin(&config)?;
+            let report = Report::of(&spool.path(), &keys).map_err(|error| spool.explain(error))?;
+            print(&Report { file: source, ..report }, json, "is valid")
+        }
         BackupCommand::Verify { source, history: None, json, .. } => {
             let report =
                 off_runtime(move || Report::of(&source, &KeyRing::given(KeySource::of(&config))?)).await?;
@@ -162,6 +181,11 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
         // With --once, a node that has data must start even if the target's directory is missing.
         BackupCommand::Restore(args) if args.once.is_some() || target::is_named_by(&args.source) => {
             Box::pin(target::restore(config, args)).await
+        }
+        BackupCommand::Restore(args) if is_standard_stream(&args.source) => {
+            let spool = Spool::read_stdin(&config)?;
+            let args = RestoreArgs { source: spool.path(), ..args };
+            Box::pin(restore_file(config, args)).await.map_err(|error| spool.explain(error))
         }
         BackupCommand::Restore(args) => Box::pin(restore_file(config, args)).await,
         BackupCommand::List { location, json, .. } => {

@@ -1,60 +1,63 @@
-//! The headings in `conclave --help`, which say where a command runs. Clap has headings only for options.
+//! `conclave --help` on one screen: commands by topic, and examples. Clap has headings only for options.
 
 use std::fmt::Write as _;
 
 use clap::{Command, Subcommand};
 
-use crate::manage::ManageCommand;
+use crate::node_commands::NodeCommand;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Place {
-    Anywhere,
-    Mixed,
-    Setup,
-    Node,
-    Other,
-}
+/// A topic, and its commands.
+type Topic = (&'static str, &'static [&'static str]);
 
-const HEADINGS: [(Place, &str); 5] = [
-    (Place::Anywhere, "Administer an account, from any machine"),
-    (Place::Mixed, "From any machine or on a node, depending on the subcommand"),
-    (Place::Setup, "Prepare and run nodes"),
-    (Place::Node, "Operate the cluster, on a node"),
-    (Place::Other, "Other commands"),
+const CHAPTERS: [(&str, &[Topic]); 3] = [
+    (
+        "Administer an account, from any machine",
+        &[
+            ("Your session", &["login", "logout", "whoami", "context"]),
+            ("Identities", &["user", "group", "role", "service-account", "credentials"]),
+            ("Access", &["app", "policy", "network", "resource", "access", "request", "review"]),
+            ("Connections", &["provider", "scim", "import", "export"]),
+            ("Monitoring", &["audit", "alert", "webhook"]),
+            ("Account", &["account", "config", "api"]),
+        ],
+    ),
+    (
+        "Run and operate a cluster, on a node",
+        &[
+            ("Try it", &["dev"]),
+            ("Install", &["start", "join", "setup", "init-secrets", "settings", "passwords"]),
+            ("Operate", &["node", "health", "doctor", "backup", "keys"]),
+            ("Configure", &["openid", "mail", "operator", "admin", "sign-up"]),
+        ],
+    ),
+    ("Other", &[("Shell", &["completions"])]),
 ];
 
-impl Place {
-    fn of(command: &str) -> Self {
-        match command {
-            "import" | "export" | "config" => Self::Anywhere,
-            "account" | "audit" => Self::Mixed,
-            "dev" | "start" | "join" | "init-secrets" | "settings" | "passwords" => Self::Setup,
-            "completions" => Self::Other,
-            _ if ManageCommand::has_subcommand(command) => Self::Anywhere,
-            _ => Self::Node,
-        }
-    }
-}
+const EXAMPLES: &str = "  conclave dev --sample                   Try a cluster with a sample company
+  conclave login https://id.example.com   Sign in
+  conclave user invite ann@example.com    Invite a colleague
+  conclave node members                   List the nodes of the cluster
+  conclave help COMMAND                   Show a command's arguments and examples";
 
 pub(super) fn with_headings(root: Command) -> Command {
     let header = *root.get_styles().get_header();
     let literal = *root.get_styles().get_literal();
-    let visible: Vec<&Command> = root.get_subcommands().filter(|command| !command.is_hide_set()).collect();
-    let width = visible.iter().map(|command| command.get_name().len()).max().unwrap_or_default();
 
     let mut list = String::new();
-    for (place, heading) in HEADINGS {
+    for (heading, topics) in CHAPTERS {
         let _ = writeln!(list, "{header}{heading}:{header:#}");
-        for command in visible.iter().filter(|command| Place::of(command.get_name()) == place) {
-            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            let _ = writeln!(list, "  {literal}{:width$}{literal:#}  {about}", command.get_name());
+        for (topic, commands) in topics {
+            let _ = writeln!(list, "  {topic:14}{literal}{}{literal:#}", commands.join(", "));
         }
         list.push('\n');
     }
 
+    let root = root.mut_subcommands(|command| {
+        if NodeCommand::has_subcommand(command.get_name()) { command.hide(true) } else { command }
+    });
     root.help_template(format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}{header}Options:{header:#}\n{{options}}\n\n\
-         Run `conclave help COMMAND` for the arguments of a command.\n"
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{list}{header}Examples:{header:#}\n{EXAMPLES}\n\n\
+         {header}Options:{header:#}\n{{options}}\n"
     ))
 }
 
@@ -62,20 +65,30 @@ pub(super) fn with_headings(root: Command) -> Command {
 mod tests {
     use super::*;
 
-    fn needs_node(command: &Command) -> bool {
-        command.get_arguments().any(|argument| argument.get_long() == Some("data-dir"))
-            || command.get_subcommands().any(needs_node)
+    #[test]
+    fn each_command_is_listed_once() {
+        let root = crate::command();
+        let visible = root.get_subcommands().filter(|command| !command.is_hide_set());
+        let topics = CHAPTERS.iter().flat_map(|(_, topics)| *topics);
+
+        let mut existing: Vec<&str> = visible.map(Command::get_name).collect();
+        let mut listed: Vec<&str> = topics.flat_map(|(_, commands)| *commands).copied().collect();
+        existing.sort_unstable();
+        listed.sort_unstable();
+
+        assert_eq!(listed, existing);
     }
 
     #[test]
-    fn each_command_is_listed_where_it_runs() {
+    fn the_help_fits_one_screen() {
         let help = crate::command().render_help().to_string();
-        for command in crate::command().get_subcommands().filter(|command| !command.is_hide_set()) {
-            let name = command.get_name();
-            assert_eq!(help.matches(&format!("\n  {name} ")).count(), 1, "{name}");
-            if matches!(Place::of(name), Place::Anywhere | Place::Node) {
-                assert_eq!(needs_node(command), Place::of(name) == Place::Node, "{name}");
-            }
+        assert!(help.lines().count() <= 32 && help.lines().all(|line| line.len() <= 100), "{help}");
+    }
+
+    #[test]
+    fn a_node_command_keeps_its_earlier_name() {
+        for line in ["conclave node remove 3", "conclave node remove 3"] {
+            assert!(crate::command().try_get_matches_from(line.split(' ')).is_ok(), "{line}");
         }
     }
 }

@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::output::Output;
 use super::remote::Remote;
-use super::terminal::{Interrupt, Progress, Prompt, printable};
+use super::terminal::{Interrupt, Progress, Prompt, note, printable};
 use super::{BadInput, Failure, say};
 pub(super) use args::ImportArgs;
 
@@ -54,7 +54,7 @@ pub(super) async fn run(args: &ImportArgs) -> Result<(), Failure> {
         if !importer.interrupt.run(prompt.confirm(&question)).await? {
             return Err("canceled: nothing was imported".into());
         }
-        eprintln!();
+        note("");
     }
     new.dry_run = args.dry_run;
     importer.import(&new, if must_ask { Detail::Counts } else { Detail::Full }).await

@@ -44,7 +44,7 @@ pub(super) fn token(argument: Option<&str>) -> Result<JoinToken, BadToken> {
     Ok(find_token(&text)?)
 }
 
-/// Finds the token in a text, such as the output of `conclave replace`, with or without `--json`.
+/// Finds the token in a text, such as the output of `conclave node replace`, with or without `--json`.
 fn find_token(text: &str) -> Result<JoinToken, BadJoinToken> {
     let start = text.find(JOIN_TOKEN_PREFIX).ok_or(BadJoinToken::Foreign)?;
     let rest = text.get(start..).unwrap_or_default();

@@ -18,7 +18,7 @@ use clap::Subcommand;
 use serde::Deserialize;
 
 use super::operator::{self, read};
-use super::{Failure, PlaceArgs};
+use super::{Failure, PlaceArgs, say};
 use crate::auth::kek::Kek;
 use crate::auth::key_file::{KeyEdit, KeySource};
 use crate::config::Config;
@@ -138,9 +138,9 @@ pub(super) const CONFIRM_COPY: &str =
 async fn status(config: &Config, json: bool) -> Result<(), Failure> {
     let answer = operator::ask(config, "GET", PATH).await?;
     if json {
-        println!("{}", answer.trim_end());
+        say(answer.trim_end());
     } else {
-        print!("{}", table(&read(&answer)?));
+        say(table(&read(&answer)?).trim_end());
     }
     Ok(())
 }
@@ -154,8 +154,8 @@ async fn reload(config: &Config) -> Result<(), Failure> {
         secrets += done.secrets;
         // One request has a time limit, so the node may need several of them.
         if done.now.outdated == 0 || done.data_keys + done.secrets == 0 {
-            println!("{data_keys} data keys and {secrets} secrets are re-encrypted\n");
-            print!("{}", table(&done.now));
+            say(&format!("{data_keys} data keys and {secrets} secrets are re-encrypted\n"));
+            say(table(&done.now).trim_end());
             return Ok(());
         }
     }
@@ -183,12 +183,12 @@ fn edit(config: &Config, edit: KeyEdit) -> Result<(), Failure> {
         return Err("the keys come from the setting encryption_key: change it there, and restart".into());
     };
     let sealer = Kek::edit_file(&path, edit)?;
-    println!("{}", path.display());
+    say(&path.display().to_string());
     for (index, id) in sealer.key_ids().enumerate() {
-        println!("{id}  {}", if index == 0 { ENCRYPTS } else { DECRYPTS });
+        say(&format!("{id}  {}", if index == 0 { ENCRYPTS } else { DECRYPTS }));
     }
-    println!("Copy the file to all nodes, then run `conclave keys reload` on each.");
-    println!("{}", advise_on_copy(edit));
+    say("Copy the file to all nodes, then run `conclave keys reload` on each.");
+    say(&advise_on_copy(edit));
     Ok(())
 }
 

@@ -6,6 +6,9 @@
 //! - Exit code 2 means that the operator must change arguments or settings; 1 is for all other failures.
 //! - No flag for a secret: every user of a machine can see command lines.
 
+// These panic if the reader has closed the pipe: use `say` and `terminal::note`.
+#![deny(clippy::print_stdout, clippy::print_stderr)]
+
 mod account;
 mod account_states;
 mod admin;
@@ -13,6 +16,7 @@ pub mod ask;
 mod audit;
 mod backup;
 mod configuration;
+mod container;
 pub mod dev;
 mod doctor;
 mod export;
@@ -24,6 +28,7 @@ mod keys;
 mod mail;
 mod manage;
 mod members;
+mod node_commands;
 mod nodes;
 mod openid;
 mod operator;
@@ -65,6 +70,7 @@ use tokio::runtime::Runtime;
 use crate::config::{Config, ConfigError, Flags};
 use crate::telemetry::Telemetry;
 use backup::BackupCommand;
+use node_commands::NodeCommand;
 
 pub use configuration::ConfigSchema;
 pub use manage::RecipeClient;
@@ -91,27 +97,11 @@ enum Command {
     Start(StartArgs),
     /// Join a cluster with a join token, and run the node.
     Join(JoinArgs),
-    /// Create, list and revoke join tokens.
-    #[command(subcommand)]
-    Token(tokens::TokenCommand),
-    /// List the members of the cluster and their state.
-    Members(MembersArgs),
-    /// Promote a learner to a Raft voter.
-    Promote(nodes::NodeArgs),
-    /// Demote a voter to a learner, which replicates all data but never votes.
-    Demote(nodes::NodeArgs),
-    /// Remove a node from the cluster permanently.
-    Remove(nodes::NodeArgs),
-    /// Replace a node, dead or alive, with another one.
-    Replace(nodes::ReplaceArgs),
-    /// Transfer leadership to another voter.
-    StepDown(nodes::StepDownArgs),
-    /// Show read leases, or turn them on or off: nodes then check access without a round trip.
-    #[command(subcommand)]
-    ReadLease(read_lease::ReadLeaseCommand),
-    /// List, rotate and revoke the certificates of the nodes.
-    #[command(subcommand)]
-    Certs(nodes::CertsCommand),
+    /// List, add, remove and replace the nodes of the cluster.
+    #[command(subcommand, after_help = node_commands::EXAMPLES)]
+    Node(NodeCommand),
+    #[command(flatten)]
+    EarlierNode(NodeCommand),
     /// Set up a new cluster: print a link to the setup page, or do the setup here with `--organization`.
     ///
     /// The link works once and expires after 30 minutes. The setup creates the first administrator and closes tenant creation.
@@ -169,7 +159,6 @@ enum Command {
     /// Save, verify, restore and list backups.
     #[command(subcommand)]
     Backup(BackupCommand),
-    Recover(recover::RecoverArgs),
     /// Print the completion script for a shell.
     #[command(after_help = shell::EXAMPLES)]
     Completions {
@@ -421,20 +410,14 @@ async fn execute(
             Ok(dev::run(options, fill_sample, Stop::new(false)?).await?)
         }
         Command::Dev(options) | Command::Prepare(options) => Ok(dev::prepare(&options)?),
-        // Not `print!`, which panics if standard output is closed.
-        Command::Settings => Ok(std::io::stdout().write_all(settings::text().as_bytes())?),
+        Command::Settings => {
+            say(settings::text().trim_end());
+            Ok(())
+        }
         Command::Completions { shell } => shell::print_completions(shell),
         Command::Man { directory } => shell::write_man_pages(&directory),
         Command::InitSecrets { folder } => secrets::make(&folder),
-        Command::Token(command) => tokens::run(&settings(command.place())?, &command).await,
-        Command::Members(args) => members::print(&settings(&args.place)?, args.json).await,
-        Command::Promote(args) => nodes::promote(&settings(&args.place)?, &args).await,
-        Command::Demote(args) => nodes::demote(&settings(&args.place)?, &args).await,
-        Command::Remove(args) => nodes::remove(&settings(&args.place)?, &args).await,
-        Command::Replace(args) => nodes::replace(&settings(&args.place)?, &args).await,
-        Command::StepDown(args) => nodes::step_down(&settings(&args.place)?, &args).await,
-        Command::ReadLease(command) => read_lease::run(&settings(command.place())?, &command).await,
-        Command::Certs(command) => nodes::certs(&settings(command.place())?, &command).await,
+        Command::Node(command) | Command::EarlierNode(command) => Box::pin(command.run()).await,
         Command::Setup(args) => setup::run(&settings(&args.place)?, &args).await,
         Command::SignUp(command) => sign_up::run(&settings(command.place())?, &command).await,
         Command::Health(place) => health::check(&settings(&place)?).await,
@@ -467,11 +450,6 @@ async fn execute(
             backup::run(config, command).await.map_err(|error| explain_data_access(&data, error))
         }
         Command::Backup(command) => backup::run(settings(command.place())?, command).await,
-        Command::Recover(args) => {
-            let config = load(&args.place, args.place.flags())?;
-            let data = config.data_dir.clone();
-            recover::run(config, args).await.map_err(|error| explain_data_access(&data, error))
-        }
     }
 }
 
@@ -507,13 +485,19 @@ const NODE_SETTINGS: [&str; 5] = ["config", "data_dir", "http_listen", "key_file
 /// Loads the settings of the node to ask. If neither arguments nor environment identify a node, and there is no data
 /// folder here, uses a node of `conclave dev` in this folder.
 fn load_of_running(place: &PlaceArgs) -> Result<Config, ConfigError> {
+    let has_arguments = place.config.is_some() || place.data_dir.is_some() || place.data.is_some();
+    if let Some(node) = container::find_running_node().filter(|_| !has_arguments) {
+        return if node.stop_with_stdin || node.with_dev {
+            Config::load(Flags::default(), node.place.config.as_deref(), Vec::new())
+        } else {
+            load(&node.place, node.flags())
+        };
+    }
+
     let config = load(place, place.flags())?;
     // An empty variable counts as not set, as for all settings.
     let is_set = |name: String| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-    let is_named = place.config.is_some()
-        || place.data_dir.is_some()
-        || place.data.is_some()
-        || NODE_SETTINGS.into_iter().flat_map(config::variables).any(is_set);
+    let is_named = has_arguments || NODE_SETTINGS.into_iter().flat_map(config::variables).any(is_set);
     let is_told = is_named || config.data_dir.try_exists().unwrap_or(true);
     match dev::running(Path::new(dev::FOLDER)).filter(|_| !is_told) {
         // `dev` also starts its nodes without these variables.

@@ -1,4 +1,4 @@
-//! `conclave members`: lists the members of the cluster and their state.
+//! `conclave node members`: lists the members of the cluster and their state.
 
 use conclave_cluster::{Condition, NodeId, ZonedMember, Zones};
 use serde::Deserialize;

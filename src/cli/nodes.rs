@@ -22,7 +22,7 @@ use crate::config::Config;
 pub(super) struct NodeArgs {
     #[command(flatten)]
     pub(super) place: PlaceArgs,
-    /// ID of the node, from `conclave members`.
+    /// ID of the node, from `conclave node members`.
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     node: u64,
     /// Print JSON.
@@ -266,7 +266,7 @@ async fn watch_replacement(config: &Config, old: u64, json: bool) -> Result<(), 
             Some(member) => format!("node {} is a voter; removing node {old}", member.node),
         };
         if now != last && !json {
-            eprintln!("{now}");
+            terminal::note(&now);
             last = now;
         }
         if Instant::now() >= deadline {
@@ -286,10 +286,10 @@ fn unfinished(old: u64, new: Option<&Member>) -> String {
         ),
         Some(Member { node, is_voter: false, .. }) => format!(
             "node {node} has joined but is not a voter yet, and node {old} is still a member. It is removed once \
-             node {node} has caught up: make sure that node {node} is running, and watch `conclave members`"
+             node {node} has caught up: make sure that node {node} is running, and watch `conclave node members`"
         ),
         Some(Member { node, is_voter: true, .. }) => format!(
-            "node {node} is a voter, and node {old} is still a member: `conclave remove {old}` removes it, or \
+            "node {node} is a voter, and node {old} is still a member: `conclave node remove {old}` removes it, or \
              says why it cannot"
         ),
     }
@@ -407,6 +407,6 @@ mod tests {
         };
         assert!(unfinished(2, None).contains("before a new node joined"));
         assert!(unfinished(2, Some(&member(false))).contains("node 4 has joined but is not a voter yet"));
-        assert!(unfinished(2, Some(&member(true))).contains("`conclave remove 2` removes it"));
+        assert!(unfinished(2, Some(&member(true))).contains("`conclave node remove 2` removes it"));
     }
 }

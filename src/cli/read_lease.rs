@@ -1,4 +1,4 @@
-//! `conclave read-lease`: shows read leases, and turns them on and off.
+//! `conclave node read-lease`: shows read leases, and turns them on and off.
 
 use clap::Subcommand;
 use serde::Deserialize;

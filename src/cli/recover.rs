@@ -1,4 +1,4 @@
-//! `conclave recover`: continues from one node when the majority of its cluster is lost for good.
+//! `conclave node recover`: continues from one node when the majority of its cluster is lost for good.
 
 use std::io::{self, BufRead, IsTerminal, Write};
 use std::sync::Arc;
@@ -9,7 +9,8 @@ use conclave_cluster::state::{Limits, Transaction};
 use conclave_cluster::{Clock, DataFolder, Identity, LogTime, Member, SystemClock};
 use serde_json::json;
 
-use super::{Failure, PlaceArgs};
+use super::terminal::note;
+use super::{Failure, PlaceArgs, say};
 use crate::app::KeyRing;
 use crate::app::trails::offline::{Lacking, lacking};
 use crate::auth::key_file::KeySource;
@@ -44,11 +45,11 @@ fn recover(config: &Config, args: &RecoverArgs) -> Result<(), Failure> {
     if let Some(aside) = offline::finish(&config.data_dir)? {
         let aside = aside.map(|aside| aside.display().to_string());
         if args.json {
-            println!("{}", json!({"finished": true, "old_parts": aside}));
+            say(&json!({"finished": true, "old_parts": aside}).to_string());
         } else {
-            println!("An interrupted recovery or restore is now complete.");
+            say("An interrupted recovery or restore is now complete.");
             if let Some(aside) = aside {
-                println!("The old data is in {aside}.");
+                say(&format!("The old data is in {aside}."));
             }
         }
         return Ok(());
@@ -79,22 +80,22 @@ fn recover(config: &Config, args: &RecoverArgs) -> Result<(), Failure> {
             "dropped": {"sessions": dropped.sessions, "recovery_secrets": dropped.recovery_secrets},
             "lost_audit_records": lost,
         });
-        println!("{report}");
+        say(&report.to_string());
         return Ok(());
     }
-    println!("Node {} is alone in the new cluster {}.", done.identity.node, done.identity.cluster);
-    println!("revision  {}", done.revision);
-    println!(
+    say(&format!("Node {} is alone in the new cluster {}.", done.identity.node, done.identity.cluster));
+    say(&format!("revision  {}", done.revision));
+    say(&format!(
         "dropped   {} sessions, {} recovery secrets, {} open invitations",
         dropped.sessions, dropped.recovery_secrets, dropped.invitations
-    );
+    ));
     if let Some(lost) = &lost {
-        println!("lost      {}", in_words(lost));
+        say(&format!("lost      {}", in_words(lost)));
     }
-    println!("old data  {aside}: delete it once the cluster is healthy");
-    println!(
+    say(&format!("old data  {aside}: delete it once the cluster is healthy"));
+    say(
         "Start it without peers to join; new nodes join it with empty directories. Nodes of the old cluster \
-         cannot join."
+         cannot join.",
     );
     Ok(())
 }
@@ -106,31 +107,31 @@ fn confirm(config: &Config, known: &LastKnown, lost: Option<&Lacking>) -> Result
         others.map(|(node, member, _)| format!("{node} ({})", member.peer_addr)).collect();
     let voters = known.members.iter().filter(|(.., is_voter)| *is_voter).count();
     let LastKnown { identity, revision, at, unconfirmed, .. } = known;
-    eprintln!(
+    note(&format!(
         "This creates a new single-node cluster from node {}, in {}.",
         identity.node,
         config.data_dir.display()
-    );
-    eprintln!();
-    eprintln!("last revision here  {revision}, of {}", rfc3339(*at));
-    eprintln!("unconfirmed         {unconfirmed} log entries, which will be kept");
+    ));
+    note("");
+    note(&format!("last revision here  {revision}, of {}", rfc3339(*at)));
+    note(&format!("unconfirmed         {unconfirmed} log entries, which will be kept"));
     if let Some(lost) = lost {
-        eprintln!("missing here        {}: they will be lost", in_words(lost));
+        note(&format!("missing here        {}: they will be lost", in_words(lost)));
     }
-    eprintln!("old cluster         {}, {voters} voters", identity.cluster);
-    eprintln!("removed nodes       {}", others.join(", "));
-    eprintln!();
-    eprintln!(
+    note(&format!("old cluster         {}, {voters} voters", identity.cluster));
+    note(&format!("removed nodes       {}", others.join(", ")));
+    note("");
+    note(
         "Writes that other nodes acknowledged and this node did not receive are lost. Users must sign in \
-        again."
+        again.",
     );
-    eprintln!(
-        "Continue only if the quorum is permanently lost: if those nodes come back, there are two clusters."
+    note(
+        "Continue only if the quorum is permanently lost: if those nodes come back, there are two clusters.",
     );
     if !io::stdin().is_terminal() {
         return Err("there is no terminal to ask for confirmation: run the command again with --yes".into());
     }
-    eprint!("Type `recover` to continue: ");
+    let _ = write!(io::stderr(), "Type `recover` to continue: ");
     io::stderr().flush()?;
     let mut answer = String::new();
     io::stdin().lock().read_line(&mut answer)?;

@@ -1,4 +1,4 @@
-//! `conclave token`: manages join tokens, each of which lets one new node join.
+//! `conclave node token`: manages join tokens, each of which lets one new node join.
 
 use std::time::Duration;
 
@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::operator::{self, read};
+use super::terminal::note;
 use super::{Failure, PlaceArgs, say};
 use crate::config::Config;
 
@@ -41,7 +42,7 @@ pub(super) enum TokenCommand {
     Revoke {
         #[command(flatten)]
         place: PlaceArgs,
-        /// ID of the token, from `conclave token list`.
+        /// ID of the token, from `conclave node token list`.
         id: uuid::Uuid,
     },
 }
@@ -90,7 +91,10 @@ pub(super) async fn run(config: &Config, command: &TokenCommand) -> Result<(), F
             }
             let made: Made = read(&answer)?;
             // Only the token goes to standard output, so that another command can use it.
-            eprintln!("valid for one node until {}; on its machine: conclave join TOKEN", made.expires_at);
+            note(&format!(
+                "valid for one node until {}; on its machine: conclave join TOKEN",
+                made.expires_at
+            ));
             say(&made.token);
             Ok(())
         }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -18,9 +19,7 @@ use crate::auth::keys::Jwks;
 use crate::call::bad_id;
 use crate::docs::{BodySchema, Contract};
 use crate::domain::account::{self, Account};
-use crate::domain::{
-    AccountId, Email, Label, Read, Rejection, Resource, Stored, UserId, UserName, slug, user,
-};
+use crate::domain::{AccountId, Email, Label, Resource, Stored, UserId, UserName, slug, user};
 use crate::fields::{EmailText, LabelText, PasswordText, Rfc3339, SlugText, UserNameText};
 use crate::handler::{Created, Issued, Json, OptionalJson, Shown, Tagged};
 use crate::http::problem::Problem;
@@ -118,6 +117,10 @@ struct AccountView {
     root: Option<String>,
     /// The `iss` claim of the account's tokens from `/v1`.
     issuer: String,
+    /// The issuer of OpenID Connect, with which applications compare `iss`. It is missing until the cluster has a URL.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    oidc_issuer: Option<String>,
     /// `open`, `suspended` or `closed`.
     state: &'static str,
     /// When it was created (RFC 3339).
@@ -125,13 +128,14 @@ struct AccountView {
 }
 
 impl AccountView {
-    fn new(api: &Api, rows: &dyn Read, account: &Account) -> Result<Self, Rejection> {
+    fn new(api: &Api, rows: &View, account: &Account) -> Result<Self, Problem> {
         let state = account.state.name();
         Ok(Self {
             id: account.id.to_string(),
             slug: slug::of(rows, account.id)?.map(SlugText::new),
             root: account.root().map(|root| root.to_string()),
             issuer: api.app.issuer(account.id),
+            oidc_issuer: api.app.openid_issuer(rows, account.id)?,
             state,
             created_at: Rfc3339::from(account.created_at),
         })

@@ -81,6 +81,10 @@ struct OperatorNewAccount {
     last_name: Option<LabelText>,
     /// A name that works in URLs in place of the account ID.
     slug: Option<SlugText>,
+    /// Enables the protections that the account `default` has after the setup, such as `strict_delegation` and
+    /// `passkeys_enable_mfa`. Recommended. Default: `false`.
+    #[serde(default)]
+    safe_defaults: bool,
 }
 
 /// Fields that are left out stay as they are.
@@ -140,18 +144,19 @@ async fn create(
     call: &Call,
     body: Json<'_, OperatorNewAccount>,
 ) -> Result<Created<Opened>, Problem> {
-    let OperatorNewAccount { email, password, name, first_name, last_name, slug } = body.parse()?;
+    let OperatorNewAccount { email, password, name, first_name, last_name, slug, safe_defaults } =
+        body.parse()?;
     let person = NewAccount { email, password, name, first_name, last_name }.root_user()?;
     let slug = given(slug.as_deref(), Slug::parse)?;
 
     let (id, root, done) = match by {
         AccountCreator::Operator => {
-            api.app.create_account(person, slug, &call.request("", "operator")?).await?
+            api.app.create_account(person, slug, safe_defaults, &call.request("", "operator")?).await?
         }
         AccountCreator::Token(token) => {
             // Each token has its own idempotency keys, so none gets the response to another.
             let request = call.request("", &format!("tenant-token/{}", token.id.0))?;
-            api.app.create_account_with_token(&token, person, slug, &request).await?
+            api.app.create_account_with_token(&token, person, slug, safe_defaults, &request).await?
         }
     };
     accounts::created(api, id, root, &done)

@@ -66,9 +66,17 @@ impl App {
         &self,
         person: Person,
         slug: Option<Slug>,
+        has_safe_defaults: bool,
         request: &Request,
     ) -> Result<(AccountId, UserId, Done), Failure> {
-        let action = |new| Action::Setup(SetupCommand::CreateAccount { new, slug: slug.clone() });
+        let action = |new| {
+            let slug = slug.clone();
+            Action::Setup(if has_safe_defaults {
+                SetupCommand::CreateSafeAccount { new, slug, secret: None }
+            } else {
+                SetupCommand::CreateAccount { new, slug }
+            })
+        };
         self.add_account(person, Actor::System, &action, request).await
     }
 

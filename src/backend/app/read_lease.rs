@@ -51,7 +51,7 @@ impl App {
         let current_ms = lease::roster(&view)?.length_ms;
         if current_ms != length_ms {
             tracing::warn!(
-                "read_lease is {} on this node, but a later change has set the cluster to {}; see `conclave read-lease`",
+                "read_lease is {} on this node, but a later change has set the cluster to {}; see `conclave node read-lease`",
                 lease::describe_length(length_ms),
                 lease::describe_length(current_ms),
             );

@@ -93,11 +93,18 @@ impl App {
         token: &VerifiedTenantToken,
         person: Person,
         slug: Option<Slug>,
+        has_safe_defaults: bool,
         request: &Request,
     ) -> Result<(AccountId, UserId, Done), Failure> {
         let secret = token.secret;
-        let action =
-            |new| Action::Setup(SetupCommand::CreateAccountWithToken { new, slug: slug.clone(), secret });
+        let action = |new| {
+            let slug = slug.clone();
+            Action::Setup(if has_safe_defaults {
+                SetupCommand::CreateSafeAccount { new, slug, secret: Some(secret) }
+            } else {
+                SetupCommand::CreateAccountWithToken { new, slug, secret }
+            })
+        };
         self.add_account(person, Actor::System, &action, request).await
     }
 }

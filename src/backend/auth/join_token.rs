@@ -43,7 +43,7 @@ pub struct JoinToken {
 pub enum BadJoinToken {
     /// The text does not have the prefix of a join token.
     #[error(
-        "this is not a join token, which begins with {JOIN_TOKEN_PREFIX}; create one with `conclave token create`"
+        "this is not a join token, which begins with {JOIN_TOKEN_PREFIX}; create one with `conclave node token create`"
     )]
     Foreign,
     /// A part of the token is missing or changed.

@@ -17,6 +17,7 @@ use crate::app::record::{HeadView, RecordView};
 use crate::ask::{Answer, ask_with_token};
 use crate::config::{Config, text};
 use crate::secret::Secret;
+use crate::terminal::note;
 use crate::{Failure, TOKEN_VARIABLE, operator};
 
 /// Maximum number of attempts for a request, if the node answers to try again later.
@@ -117,7 +118,7 @@ impl<'c> Source<'c> {
         loop {
             let answer = self.answer(&format!("/ocsf{}&limit=200&after={after}", self.query)).await?;
             if let Some(lost) = lost(&answer).filter(|lost| lost.last > after) {
-                eprintln!("the cluster has lost records {} to {}", lost.first, lost.last);
+                note(&format!("the cluster has lost records {} to {}", lost.first, lost.last));
                 after = lost.last;
                 is_whole = false;
                 continue;
@@ -170,7 +171,7 @@ impl<'c> Source<'c> {
                 }
                 Part::Lost(lost) if lost.last > reached => {
                     let lost = Lost { first: reached + 1, last: lost.last.min(last) };
-                    eprintln!("the cluster has lost records {} to {}", lost.first, lost.last);
+                    note(&format!("the cluster has lost records {} to {}", lost.first, lost.last));
                     line(out, &LostLine { lost })?;
                     reached = lost.last;
                 }

@@ -36,7 +36,7 @@ use crate::auth::kek::Kek;
 use crate::clock::SystemClock;
 use crate::config::{Config, Flags};
 use crate::secret::Secret;
-use crate::{Failure, Stop, say};
+use crate::{Failure, Stop, container, say};
 
 use application::Application;
 use folder::Folder;
@@ -49,6 +49,8 @@ pub use sample::{FillSample, SAMPLE_ADMINISTRATOR};
 
 /// The default directory.
 pub const FOLDER: &str = "conclave-dev";
+/// The image's user may write only below `/var/lib/conclave`.
+const FOLDER_IN_IMAGE: &str = "/var/lib/conclave/dev";
 
 /// What the operator asked for.
 #[derive(Clone, Debug, Args)]
@@ -76,7 +78,9 @@ pub struct Options {
 
 impl Options {
     fn folder(&self) -> &Path {
-        self.data.as_ref().unwrap_or(&self.data_dir)
+        let folder = self.data.as_ref().unwrap_or(&self.data_dir);
+        let is_default = folder == Path::new(FOLDER) && !folder.exists();
+        if is_default && container::is_image() { Path::new(FOLDER_IN_IMAGE) } else { folder }
     }
 }
 
@@ -160,25 +164,24 @@ pub async fn run(options: Options, fill_sample: FillSample, mut stop: Stop) -> R
     let needs_sample = options.sample && sample::is_missing(&folder)?;
     folder.prepare(&ports, &SystemClock)?;
     if conclave_backend::IS_DEV_BUILD {
-        println!("conclave dev: this build is not optimized, so do not use it for measurements");
+        say("conclave dev: this build is not optimized, so do not use it for measurements");
     }
 
     let mut sample_password = None;
     if needs_sample {
-        println!("conclave dev: creating the sample company");
+        say("conclave dev: creating the sample company");
         tokio::select! {
             password = sample::create(&folder, options.port, fill_sample) => sample_password = Some(password?),
             () = stop.asked() => return Ok(()),
         }
     }
-    println!("conclave dev: starting {count} nodes, all data in {}", folder.path().display());
+    say(&format!("conclave dev: starting {count} nodes, all data in {}", folder.path().display()));
     let mut nodes = Nodes::start(&folder, &ports)?;
     stop.on_hangup(nodes.hang_up());
     let outcome = tokio::select! {
         outcome = live(&mut nodes, folder.path(), sample_password) => outcome,
         () = stop.asked() => Ok(()),
     };
-    // The terminal may be gone, and `println!` would panic.
     say("conclave dev: stopping all nodes");
     // Releases the lock, so that nodes which were restarted by hand stop too.
     drop(folder);
@@ -195,7 +198,7 @@ pub fn prepare(options: &Options) -> Result<(), DevError> {
     let folder = Folder::open(options.folder())?;
     let count = folder.count(options.nodes)?;
     folder.prepare(&folder.ports(options.port, count)?, &SystemClock)?;
-    println!("conclave dev: the files of {count} nodes are in {}", folder.path().display());
+    say(&format!("conclave dev: the files of {count} nodes are in {}", folder.path().display()));
     Ok(())
 }
 
@@ -218,7 +221,7 @@ async fn live(
         None => None,
     };
     greeting.push_str("\n  Ctrl-C stops all nodes; the data stays.\n\n");
-    print!("{greeting}");
+    say(greeting.strip_suffix('\n').unwrap_or(&greeting));
     tokio::select! {
         outcome = watch(nodes) => outcome,
         () = async { match demo { Some(demo) => demo.await, None => std::future::pending().await } } => Ok(()),
@@ -256,7 +259,7 @@ async fn show(
         let _ = writeln!(greeting, "    {setting:<15}{value}");
     }
     let port = first.port().checked_add(DEMO_ABOVE)?;
-    let Ok(listener) = tokio::net::TcpListener::bind(loopback(port)).await else {
+    let Ok(listener) = tokio::net::TcpListener::bind(publish(loopback(port))).await else {
         let _ = writeln!(greeting, "  Port {port} is in use: there is no demo application.");
         return None;
     };
@@ -290,17 +293,17 @@ async fn sign_in_link(node: SocketAddr, key_file: &Path, account: &str) -> io::R
 async fn watch(nodes: &mut Nodes) -> Result<(), DevError> {
     loop {
         let (ended, status) = nodes.next_end().await?;
-        println!(
+        say(&format!(
             "conclave dev: node {} (pid {}) ended: {status}. The others continue. To restart it:\n  {}",
             ended.node,
             ended.pid,
             nodes::start_command(&ended.settings)
-        );
+        ));
         if nodes.are_all_gone() {
             return Err(DevError::AllGone);
         }
         if ended.node == 1 {
-            println!("  Until then, browsers cannot sign in: the cluster's URL has the port of node 1.");
+            say("  Until then, browsers cannot sign in: the cluster's URL has the port of node 1.");
         }
     }
 }
@@ -380,6 +383,11 @@ struct Ports {
 
 fn loopback(port: u16) -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, port))
+}
+
+/// Where to listen for browsers. A published port does not reach a container's loopback.
+fn publish(address: SocketAddr) -> SocketAddr {
+    if container::is_image() { SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())) } else { address }
 }
 
 /// Reports a port that is in use before anything is started.

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 use super::{Check, Health, local, pending, read_lease, sites};
 use crate::clock::parse_rfc3339;
 use crate::config::Config;
-use crate::members::{self, Members};
+use crate::members::{self, Member, Members};
 use crate::{Failure, ask, operator};
 
 /// The answer of `GET /v1/cluster/reports`.
@@ -119,21 +119,26 @@ fn membership(members: &Members) -> Vec<Check> {
             (Health::Warn, "this node cannot reach the leader: check the network between them")
         }
         (Some(_), Some(0)) => {
-            (Health::Warn, "add nodes (`conclave token create`), or bring back those that are down")
+            (Health::Warn, "add nodes (`conclave node token create`), or bring back those that are down")
         }
         (Some(_), Some(_)) => (Health::Ok, ""),
     };
     checks.push(Check::is(NAME, health, summary, remedy));
     for member in &members.all {
+        if let Some(check) = check_successor(members, member) {
+            checks.push(check);
+            continue;
+        }
+
         let lag = member.lag.unwrap_or_default();
         let (health, figure, remedy) = if member.is_leaving {
-            let remedy = "it is removed once the quorum allows it: see `conclave members`";
+            let remedy = "it is removed once the quorum allows it: see `conclave node members`";
             (Health::Warn, format!("node {} is leaving", member.node), remedy)
         } else if let Some(condition) = member.conditions().next() {
             let (health, remedy) = judge_condition(condition);
             (health, format!("node {} {}", member.node, condition.describe()), remedy)
         } else if member.is_healthy == Some(false) {
-            let remedy = "bring it back, or replace it: `conclave replace`";
+            let remedy = "bring it back, or replace it: `conclave node replace`";
             (Health::Warn, format!("node {} is unreachable or slow", member.node), remedy)
         } else if lag > WARN_LAG {
             let remedy = "if the lag does not shrink, its disk or its network is too slow";
@@ -156,10 +161,21 @@ fn membership(members: &Members) -> Vec<Check> {
     checks
 }
 
+/// A node that has lost its data joins as a new member, and the old one still counts for the quorum.
+fn check_successor(members: &Members, old: &Member) -> Option<Check> {
+    let is_successor = |new: &&Member| new.peer_addr == old.peer_addr && new.is_healthy == Some(true);
+    let new =
+        members.all.iter().find(is_successor).filter(|_| old.is_healthy == Some(false) && !old.is_leaving)?;
+
+    let figure = format!("node {} was at {}, where node {} is now", old.node, old.peer_addr, new.node);
+    let remedy = format!("if its data is lost, run `conclave node remove {}`", old.node);
+    Some(Check::is("membership", Health::Warn, figure, remedy))
+}
+
 const fn judge_condition(condition: Condition) -> (Health, &'static str) {
     match condition {
         Condition::DiskStalled => {
-            (Health::Fail, "check its disk and the kernel's log, or replace it: `conclave replace`")
+            (Health::Fail, "check its disk and the kernel's log, or replace it: `conclave node replace`")
         }
         Condition::QuorumLost => {
             (Health::Fail, "check the network between it and the leader, and the other voters")
@@ -318,7 +334,7 @@ fn others(reports: &Reports) -> Vec<Check> {
         }
         let until = report.certificate_expires_at.as_deref().and_then(parse_rfc3339);
         if let Some(until) = until {
-            let remedy = format!("`conclave certs rotate {node}`");
+            let remedy = format!("`conclave node certs rotate {node}`");
             let mut check = local::expiry("node certificate", until, now, &remedy);
             check.figure = format!("{} on node {node}", check.figure);
             checks.push(check);

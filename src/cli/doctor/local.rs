@@ -289,7 +289,7 @@ fn certificates(config: &Config) -> Vec<Check> {
     let mut checks = Vec::new();
     let own = fs::read_to_string(config.data_dir.join("node.pem")).ok();
     if let Some(facts) = own.and_then(|pem| CertificateFacts::of_pem(&pem).ok()) {
-        let remedy = "`conclave certs rotate`, while the node runs";
+        let remedy = "`conclave node certs rotate`, while the node runs";
         checks.push(expiry("node certificate", facts.not_after, now, remedy));
     }
     if let Some(files) = &config.tls {

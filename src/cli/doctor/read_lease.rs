@@ -30,7 +30,7 @@ fn check_setting(leases: &Leases, own: Option<ReadLease>) -> Option<Check> {
     let own = own.filter(|own| own.length_ms != leases.length_ms)?;
     let figure = format!("{}; but read_lease is {} here", leases.describe(), describe_length(own.length_ms));
     let remedy = "during an upgrade, the setting applies once the feature level has risen; otherwise a later change \
-                  counts: correct or remove the setting, or use `conclave read-lease`";
+                  counts: correct or remove the setting, or use `conclave node read-lease`";
     Some(Check::is(NAME, Health::Warn, figure, remedy))
 }
 
@@ -38,7 +38,7 @@ fn check_length(leases: &Leases, round_trip_us: u64, request_timeout: Duration) 
     let round_trip = Duration::from_micros(round_trip_us);
     let distance = format!("nodes are up to {} apart", format_round_trip(round_trip_us));
     let seconds = if round_trip > MOST_FOR_ONE_SECOND { 2 } else { 1 };
-    let command = format!("`conclave read-lease on --length {seconds}s`");
+    let command = format!("`conclave node read-lease on --length {seconds}s`");
 
     let Some(length_ms) = leases.length_ms else {
         // No warning: an operator may not want to rely on clocks.

@@ -1,5 +1,6 @@
 //! `conclave policy`.
 
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, Subcommand};
 use conclave_client::native::Request;
 use hyper::Method;
@@ -11,7 +12,7 @@ use crate::Failure;
 use crate::terminal::note;
 
 pub(super) const EXAMPLES: &str = "Examples:
-  conclave policy set mfa-outside --all-apps --outside office --require aal2
+  conclave policy set mfa-outside --all-apps --outside office --require mfa
   conclave policy test --app payroll --user amara --address 192.0.2.7
   conclave policy report mfa-outside
   conclave policy enforce mfa-outside";
@@ -78,8 +79,8 @@ pub(crate) struct SetPolicyArgs {
     /// Apply only outside this network. Repeatable [default: everywhere].
     #[arg(long, value_name = "NETWORK", value_delimiter = ',')]
     outside: Vec<String>,
-    /// Require MFA (aal2) or a passkey (phr), or deny.
-    #[arg(long, value_parser = ["aal2", "phr", "deny"])]
+    /// Require `mfa` or a `passkey`, or `deny` access.
+    #[arg(long, value_parser = parse_levels(["mfa", "passkey", "deny"]))]
     require: Option<String>,
     /// Longest time since authentication: 5m to 30d. A number alone is seconds.
     #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
@@ -104,8 +105,8 @@ pub(crate) struct TestPolicyArgs {
     /// IP address of the sign-in. An unknown one is outside every network.
     #[arg(long, value_name = "IP", default_value = "unknown")]
     address: String,
-    /// Its authentication: a password (aal1), MFA (aal2) or a passkey (phr).
-    #[arg(long, value_parser = ["aal1", "aal2", "phr"], default_value = "aal1")]
+    /// Its authentication: `password`, `mfa` or `passkey`.
+    #[arg(long, value_parser = parse_levels(["password", "mfa", "passkey"]), default_value = "password")]
     assurance: String,
     /// Time since that authentication, such as 2h.
     #[arg(long, value_name = "DURATION", value_parser = parse_seconds, default_value_t = 0)]
@@ -119,6 +120,8 @@ struct StoredPolicy {
 }
 
 const COLLECTION: &str = "access-policies";
+/// The console's word for each assurance level, and the API's.
+const LEVELS: [(&str, &str); 3] = [("password", "aal1"), ("mfa", "aal2"), ("passkey", "phr")];
 
 const COLUMNS: Columns = &[
     ("NAME", |policy| text(policy, "name")),
@@ -137,6 +140,13 @@ const RESULT_COLUMNS: Columns = &[
     ("RESULT", |result| text(result, "result")),
     ("REASON", |result| text(result, "reason")),
 ];
+
+/// Accepts both words for each level, and returns the API's.
+fn parse_levels(words: [&'static str; 3]) -> impl TypedValueParser<Value = String> {
+    let translate = |word: &str| LEVELS.into_iter().find(|(own, _)| *own == word).map(|(_, level)| level);
+    let values = words.map(|word| PossibleValue::new(word).aliases(translate(word)));
+    PossibleValuesParser::new(values).map(move |word| translate(&word).map_or(word, str::to_owned))
+}
 
 pub(super) async fn run(api: &mut Connection, command: PolicyCommand) -> Result<(), Failure> {
     match command {

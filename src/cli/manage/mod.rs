@@ -10,6 +10,7 @@ mod access_reviews;
 mod account;
 mod alerts;
 mod api;
+mod api_keys;
 mod apps;
 mod audit;
 mod connection;
@@ -26,18 +27,23 @@ mod group_requests;
 mod groups;
 mod login;
 mod networks;
+mod objects;
 mod offboarding;
 mod preview;
 mod print;
+mod providers;
 mod provisioning;
 mod provisioning_holds;
 mod provisioning_orphans;
 mod provisioning_preview;
 mod resources;
 mod roles;
+mod scim_clients;
+mod service_accounts;
 mod sign_in_failures;
 mod user_deletion;
 mod users;
+mod webhooks;
 mod whoami;
 
 use clap::{Args, Subcommand};
@@ -103,6 +109,18 @@ pub(super) enum ManageCommand {
     /// List and dismiss alerts about failed sign-ins, and set their thresholds.
     #[command(alias = "alerts", after_help = alerts::EXAMPLES)]
     Alert(Connected<alerts::AlertCommand>),
+    /// Connect identity providers and LDAP directories, test them and sync them.
+    #[command(aliases = ["providers", "identity-provider"], after_help = providers::EXAMPLES)]
+    Provider(Connected<providers::ProviderCommand>),
+    /// Manage SCIM clients, which send users and groups to Conclave.
+    #[command(aliases = ["scim-client", "directory"], after_help = scim_clients::EXAMPLES)]
+    Scim(Connected<scim_clients::ScimCommand>),
+    /// Manage webhooks, which send events to your systems.
+    #[command(aliases = ["webhooks"], after_help = webhooks::EXAMPLES)]
+    Webhook(Connected<webhooks::WebhookCommand>),
+    /// Manage service accounts and their API keys.
+    #[command(aliases = ["service-accounts"], after_help = service_accounts::EXAMPLES)]
+    ServiceAccount(Connected<service_accounts::ServiceAccountCommand>),
     /// Send a request to the API, and print the response.
     #[command(after_help = api::EXAMPLES)]
     Api(api::ApiArgs),
@@ -162,6 +180,20 @@ impl ManageCommand {
             }
             Self::Alert(args) => {
                 Box::pin(alerts::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::Provider(args) => {
+                Box::pin(providers::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::Scim(args) => {
+                Box::pin(scim_clients::run(&mut Connection::open(&args.connection).await?, args.command))
+                    .await
+            }
+            Self::Webhook(args) => {
+                Box::pin(webhooks::run(&mut Connection::open(&args.connection).await?, args.command)).await
+            }
+            Self::ServiceAccount(args) => {
+                Box::pin(service_accounts::run(&mut Connection::open(&args.connection).await?, args.command))
+                    .await
             }
             Self::Api(args) => api::run(&args).await,
         }

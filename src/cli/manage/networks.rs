@@ -7,8 +7,9 @@ use conclave_client::native::Request;
 use hyper::Method;
 use serde_json::json;
 
-use super::connection::{Confirmation, Connection, get, items};
-use super::print::{Columns, Listing, text};
+use super::connection::{Confirmation, Connection, get};
+use super::objects::list_all;
+use super::print::{Columns, text};
 use crate::config::text::read as read_text;
 use crate::domain::access_policy::network::split_ranges;
 use crate::terminal::note;
@@ -55,12 +56,7 @@ const COLUMNS: Columns =
 
 pub(super) async fn run(api: &mut Connection, command: NetworkCommand) -> Result<(), Failure> {
     match command {
-        NetworkCommand::List => {
-            let page = api.send(get(&[COLLECTION])).await?;
-            let mut listing = Listing::new(COLUMNS, api.prints_json);
-            listing.add(items(&page))?;
-            listing.finish()
-        }
+        NetworkCommand::List => list_all(api, get(&[COLLECTION]), COLUMNS).await,
         NetworkCommand::Show { name } => {
             let found = api.find(get(&[COLLECTION, name.as_str()])).await?;
             api.show(&found.ok_or_else(|| api.unknown("network", &name))?)

@@ -23,7 +23,7 @@ use crate::domain::rows::Ungated;
 use crate::domain::setup::SlugChange;
 use crate::domain::slug::{self, Slug};
 use crate::domain::{
-    AccountId, Email, Label, Noun, Read, Rejection, Timestamp, UserName, tenant_token, user,
+    AccountId, Email, Label, Noun, Read, Rejection, Timestamp, UserName, level, tenant_token, user,
 };
 use crate::forms::{Errors, rule};
 use crate::frame::{Frame, Section};
@@ -213,7 +213,9 @@ pub(super) async fn create(page: &Page<'_>, operator: &Operator) -> Answer {
     };
     let request = sign(page, format!("create an account {}", input.slug).trim_end().to_owned()).await?;
     let root = Person { name, email: Some(email), first_name, last_name, password };
-    match page.app.create_account(root, slug, &request).await {
+    // During an upgrade, some nodes do not know that command yet.
+    let has_safe_defaults = level::of(page.view)? >= level::SAFE_DEFAULTS;
+    match page.app.create_account(root, slug, has_safe_defaults, &request).await {
         Ok((id, ..)) => page.done(HOME, &format!("Account {id} was created for {}.", input.email), None),
         Err(failure) => page.invalid(&NewForm::new(page, operator, input, errors_of(page, failure)?)?),
     }

@@ -160,21 +160,23 @@ impl ClusterCommand {
     /// The equivalent shell command and API request.
     fn command(self) -> String {
         match self {
-            Self::Add => "conclave token create   # POST /v1/cluster/join-tokens".to_owned(),
-            Self::Replace(node) => format!("conclave replace {node}   # POST /v1/cluster/join-tokens"),
-            Self::Remove(node) => format!("conclave remove {node}   # DELETE /v1/cluster/members/{node}"),
-            Self::StepDown => "conclave step-down   # POST /v1/cluster/step-down".to_owned(),
+            Self::Add => "conclave node token create   # POST /v1/cluster/join-tokens".to_owned(),
+            Self::Replace(node) => format!("conclave node replace {node}   # POST /v1/cluster/join-tokens"),
+            Self::Remove(node) => {
+                format!("conclave node remove {node}   # DELETE /v1/cluster/members/{node}")
+            }
+            Self::StepDown => "conclave node step-down   # POST /v1/cluster/step-down".to_owned(),
             Self::Renew(node) => format!(
-                "conclave certs rotate {node}   # POST /v1/cluster/members/{node}/certificates/rotate"
+                "conclave node certs rotate {node}   # POST /v1/cluster/members/{node}/certificates/rotate"
             ),
             Self::Promote(node) => {
-                format!("conclave promote {node}   # POST /v1/cluster/members/{node}/promote")
+                format!("conclave node promote {node}   # POST /v1/cluster/members/{node}/promote")
             }
             Self::Demote(node) => {
-                format!("conclave demote {node}   # POST /v1/cluster/members/{node}/demote")
+                format!("conclave node demote {node}   # POST /v1/cluster/members/{node}/demote")
             }
             Self::Revoke(node) => format!(
-                "conclave certs revoke {node}   # POST /v1/cluster/members/{node}/certificates/revoke"
+                "conclave node certs revoke {node}   # POST /v1/cluster/members/{node}/certificates/revoke"
             ),
         }
     }

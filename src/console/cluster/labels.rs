@@ -59,9 +59,8 @@ pub(super) fn summary(overview: &Overview) -> Summary {
         Some(_) => ("good", "The cluster is healthy"),
     };
     let text = match overview.tolerance {
-        None => {
-            "Start the nodes that are offline. If they are lost, recover with conclave recover.".to_owned()
-        }
+        None => "Start the nodes that are offline. If they are lost, recover with conclave node recover."
+            .to_owned(),
         Some(0) if all == 1 => {
             "It stops if its only voter fails. High availability requires 3 nodes.".to_owned()
         }

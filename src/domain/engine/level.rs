@@ -265,6 +265,8 @@ pub const POSIX_ATTRIBUTES: u32 = 9;
 pub const DOMAIN_CONTROLLERS: u32 = 9;
 /// Why a directory has denied a sign-in, leases on its entries, changes of its passwords, and the email about a forgotten one.
 pub const DIRECTORY_PASSWORDS: u32 = 9;
+/// A new account can start with the protections of `default`.
+pub const SAFE_DEFAULTS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -56,6 +56,8 @@ pub enum SetupCommand {
     SetSuspended(bool),
     /// Records that the key-encryption keys with these IDs have a copy away from the nodes.
     ConfirmKeyCopy { keys: Vec<u64> },
+    /// As `CreateAccount` or `CreateAccountWithToken`, with the protections that the setup gives the account `default`.
+    CreateSafeAccount { new: NewAccount, slug: Option<Slug>, secret: Option<SecretHash> },
 }
 
 /// The organization that a cluster is set up for.
@@ -91,6 +93,7 @@ impl Rule for SetupCommand {
                 Spec::new(level::SUSPENSIONS, Callers::System)
             }
             Self::ConfirmKeyCopy { .. } => Spec::new(level::KEY_COPIES, Callers::System),
+            Self::CreateSafeAccount { .. } => Spec::new(level::SAFE_DEFAULTS, Callers::System),
             Self::RevokeToken(_) => {
                 Spec::new(level::TENANT_TOKENS, Callers::System).standalone(UNAUDITED).unaudited()
             }
@@ -109,7 +112,9 @@ impl Rule for SetupCommand {
         match self {
             Self::SetSignUp(_) => vec![Effect::Changes(Audited::SignUp)],
             Self::UpdateAccount { .. } => vec![Effect::Changes(Audited::Account)],
-            Self::CreateAccount { new, .. } | Self::CreateAccountWithToken { new, .. } => {
+            Self::CreateAccount { new, .. }
+            | Self::CreateAccountWithToken { new, .. }
+            | Self::CreateSafeAccount { new, .. } => {
                 vec![Effect::CreatesRootLogin(new.root.login())]
             }
             Self::SetUp { .. }
@@ -139,6 +144,13 @@ impl Rule for SetupCommand {
             Self::CreateAccountWithToken { new, slug, secret } => {
                 tenant_token::record_use(context, secret)?;
                 create_account(context, new, slug.as_ref())
+            }
+            Self::CreateSafeAccount { new, slug, secret } => {
+                if let Some(secret) = secret {
+                    tenant_token::record_use(context, secret)?;
+                }
+                create_account(context, new, slug.as_ref())?;
+                enable_protections(context, context.account).map(|()| Reply::Done)
             }
             Self::CreateToken(new) => tenant_token::create(context, new),
             Self::RevokeToken(id) => tenant_token::revoke(context, *id),
@@ -176,7 +188,9 @@ impl Rule for SetupCommand {
                 let keys: Vec<String> = keys.iter().map(|key| format!("{key:016x}")).collect();
                 ("cluster.confirm-key-copy", keys.join(", "))
             }
-            Self::CreateAccount { new, .. } | Self::CreateAccountWithToken { new, .. } => {
+            Self::CreateAccount { new, .. }
+            | Self::CreateAccountWithToken { new, .. }
+            | Self::CreateSafeAccount { new, .. } => {
                 ("account.create", Principal::User(new.root.id).to_string())
             }
             Self::UpdateAccount { slug, is_main } => {
@@ -224,6 +238,17 @@ fn set_up(
     let name = organization.name.clone();
     let brand = Brand { name, logo: None, color: None, help: None, privacy: None, terms: None };
     let slug = organization.slug.clone().map(|slug| SlugChange(Some(slug)));
+    in_default(
+        context,
+        &Action::OpenId(OpenIdCommand::ChangeSettings(vec![OpenIdSetting::Brand(Some(brand))])),
+    )?;
+    enable_protections(context, AccountId::DEFAULT)?;
+    in_default(context, &Action::Setup(SetupCommand::UpdateAccount { slug, is_main: Some(true) }))?;
+    Ok(Reply::Changed(true))
+}
+
+/// The settings that are off by default only because programs for earlier releases expect that.
+fn enable_protections(context: &mut Context<'_>, account: AccountId) -> Result<(), Rejection> {
     let mut sign_in = vec![
         SignInSetting::UsersChangeNames(false),
         SignInSetting::PasskeysEnableMfa(true),
@@ -232,15 +257,9 @@ fn set_up(
         SignInSetting::StrictOffboarding(true),
     ];
     sign_in.retain(|setting| setting.level() <= context.level);
-    for action in [
-        Action::OpenId(OpenIdCommand::ChangeSettings(vec![OpenIdSetting::Brand(Some(brand))])),
-        Action::ChangeSignIn(sign_in),
-        Action::Delegation(DelegationCommand::SetStrict(true)),
-        Action::Setup(SetupCommand::UpdateAccount { slug, is_main: Some(true) }),
-    ] {
-        in_default(context, &action)?;
-    }
-    Ok(Reply::Changed(true))
+
+    perform_in(context, account, &Action::ChangeSignIn(sign_in))?;
+    perform_in(context, account, &Action::Delegation(DelegationCommand::SetStrict(true))).map(drop)
 }
 
 /// A role that already has the name of a template stays as it is.

@@ -7,7 +7,7 @@ import time
 import unittest
 from urllib.parse import parse_qs
 
-from rig import PASSWORD, TIMEOUT, URLS, Proxy, ScimApplication, Shell, Terminal
+from rig import PASSWORD, TIMEOUT, URLS, WORK, Proxy, ScimApplication, Shell, Terminal
 
 # Its header is {"alg":"RS256"}, and its claims are {"sub":"job"}.
 JWT = "eyJhbGciOiJSUzI1NiJ9.eyJzdWIiOiJqb2IifQ.c2ln"
@@ -419,10 +419,73 @@ class Commands(unittest.TestCase):
         self.assertEqual(len(shell.run("user list --limit 201").splitlines()), 201)
         exported = shell.run("export --out -")
         self.assertTrue("u449@example.com" in exported and "conclave-cli" not in exported)
-        for line in ("user list --json", "completions bash"):
+        node = f"--config {WORK}/dev/node-1.toml"
+        shell.run(f"backup save first.backup {node}")
+        for line in ("user list --json", "completions bash", "settings", f"backup list . {node}", f"keys status {node}"):
             with shell.start(line) as command:
                 command.stdout.close()
                 self.assertEqual((command.stderr.read(), command.wait(TIMEOUT)), ("", 0))
+
+    def test_service_accounts_and_scim_clients(self):
+        shell = self.shell
+        shell.run("role create reader --permission docs:read")
+        for kind, name, flags in (("service-account", "robot", "--role reader"), ("scim", "entra", "--set passwords=true")):
+            self.says(f"{kind} create {name} {flags}", "api_key\t")
+            key = shell.json(f"{kind} create-key {name} --label second --expires 1h")["key_id"]
+            self.says(f"{kind} keys {name}", f"{key}\tactive")
+            self.says(f"{kind} revoke-key {name} {key}", "--yes", code=2)
+            shell.run(f"{kind} revoke-key {name} {key} --yes")
+            self.assertNotIn(f"{key}\tactive", shell.run(f"{kind} keys {name}"))
+            self.says(f"{kind} list", f"{name}\t")
+
+        shell.run("service-account disable robot")
+        self.says("service-account show robot", "status\tdisabled")
+        shell.run("service-account enable robot")
+        shell.run("scim update entra --set passwords=false")
+        self.assertFalse(shell.json("scim show entra")["passwords"])
+        for kind, name in (("service-account", "robot"), ("scim", "entra")):
+            shell.run(f"{kind} delete {name} --yes")
+            self.says(f"{kind} show {name}", f"see `conclave {kind} list`", code=1)
+
+    def test_webhooks(self):
+        shell = self.shell
+        created = json.loads(shell.run(f"webhook create {URLS[0]}/nothing --event user.* --header X-Key --json", "hunter2"))
+        hook = created["id"]
+        self.assertEqual(created["header_name"].lower(), "x-key")
+        self.says(f"webhook test {hook}", "not delivered", code=1)
+        shell.run(f"webhook update {hook} --event group.*,role.*")
+        self.says("webhook list", "group.*, role.*")
+        self.assertNotEqual(shell.json(f"webhook rotate-secret {hook}")["secret"], created["secret"])
+        shell.run(f"webhook delete {hook} --yes")
+        self.assertEqual(shell.json("webhook list"), [])
+
+    def test_providers(self):
+        shell = self.shell
+        # The node's HTTP port is no LDAP server.
+        urls = json.dumps([URLS[0].replace("http", "ldap")])
+        create = f"provider create corp --kind ldap --name Corp --set 'urls={urls}' --set bind_dn=cn=a --set users_base=dc=b"
+        self.says(f"{create} --set bind_password=hunter2", "--secret-stdin", code=2)
+        self.assertNotIn("hunter2", shell.run(f"{create} --secret-stdin --json", "hunter2"))
+        shell.run("provider update corp --set name=Company")
+        self.says("provider list", "corp\tldap\tCompany")
+        self.says("provider test corp", "the test has failed", code=1)
+        self.says("provider sync corp --dry-run", "the sync has failed", code=1)
+        shell.run("provider delete corp --yes")
+
+    def test_safe_defaults_and_the_oidc_issuer(self):
+        shell = self.shell
+        self.assertFalse(shell.json("account settings")["strict_delegation"])
+        shell.slug, shell.root = f"safe-{shell.slug}", f"safe-{shell.root}"
+        shell.operate(f"account create --email {shell.root} --slug {shell.slug} --safe-defaults --password-stdin", PASSWORD)
+        shell.login(context="safe")
+        self.assertTrue(shell.json("account settings")["strict_delegation"])
+        issuer = shell.json("app create wiki --redirect-uri https://wiki.example.com/callback")["issuer"]
+        self.assertEqual(shell.json("account show")["oidc_issuer"], issuer)
+
+    def test_policies_take_the_words_of_the_console(self):
+        for word, level in (("mfa", "aal2"), ("passkey", "phr"), ("phr", "phr")):
+            self.assertEqual(self.shell.json(f"policy set rule --all-apps --require {word}")["require"], level)
+        self.says("policy set 'two words' --all-apps --require mfa", "use no spaces", code=1)
 
     def test_api(self):
         self.says(f"api GET /v1/accounts/{self.shell.slug}/users/me", self.shell.root)

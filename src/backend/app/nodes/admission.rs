@@ -220,7 +220,7 @@ pub(super) fn refused(code: &str, reason: &str) -> EnrolmentResponse {
 
 fn advice(rejection: &Rejection) -> String {
     if matches!(rejection, Rejection::JoinToken(_)) {
-        return format!("{rejection}; create a new one with `conclave token create`");
+        return format!("{rejection}; create a new one with `conclave node token create`");
     }
     rejection.to_string()
 }

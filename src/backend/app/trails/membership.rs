@@ -94,7 +94,7 @@ impl App {
             None => Ok(()),
             Some(other) => Err(Failure::Endangers(format!(
                 "node {leaving} has archived audit records that node {other} still lacks; try again when \
-                 `conclave members` no longer reports that it is copying files"
+                 `conclave node members` no longer reports that it is copying files"
             ))),
         }
     }
@@ -123,7 +123,7 @@ impl App {
             None => Ok(()),
             Some(node) => Err(Failure::Endangers(format!(
                 "node {node} still lacks archived audit records that too few voters have; try again when \
-                 `conclave members` no longer reports that it is copying files"
+                 `conclave node members` no longer reports that it is copying files"
             ))),
         }
     }

@@ -146,6 +146,10 @@ const TEXTS: &[(&str, &str)] = &[
     ),
     ("the part behind the @ is no host name", "the part after the @ is not a valid domain"),
     (
+        "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit",
+        "use no spaces, as in `vpn-only`: at most 64 letters, digits, hyphens, underscores and dots, with a letter or digit first",
+    ),
+    (
         "a name must not have the form of an id (32 hexadecimal digits)",
         "a name must not have the form of an ID (32 hexadecimal digits)",
     ),

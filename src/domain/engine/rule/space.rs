@@ -550,6 +550,7 @@ impl SetupCommand {
             | Self::UpdateAccount { .. }
             | Self::CreateToken(_)
             | Self::CreateAccountWithToken { .. }
+            | Self::CreateSafeAccount { .. }
             | Self::SetTokenQuota { .. }
             | Self::ConfirmKeyCopy { .. } => false,
             Self::RevokeToken(_) => true,

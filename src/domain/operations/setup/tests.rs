@@ -344,3 +344,21 @@ fn a_restore_treats_a_suspended_account_like_a_closed_one() {
     account::open_account(&rows, id(1)).unwrap();
     assert_eq!(account::find_by_root_email(&rows, &person(1).email.unwrap()), Ok(Some(id(1))));
 }
+
+#[test]
+fn safe_defaults_are_opt_in_and_require_a_valid_token_if_one_is_given() {
+    let mut rows = new_cluster();
+    let create_safe = |secret| {
+        let new = NewAccount { root: person(2), key: key() };
+        Action::Setup(SetupCommand::CreateSafeAccount { new, slug: None, secret })
+    };
+
+    run(&mut rows, id(1), create(1, "plain")).unwrap();
+    assert!(run(&mut rows, id(2), create_safe(Some(SecretHash::new([7; 32])))).is_err());
+    run(&mut rows, id(2), create_safe(None)).unwrap();
+
+    for (account, is_safe) in [(id(1), false), (id(2), true)] {
+        assert_eq!(delegation::is_strict(&rows, account), Ok(is_safe));
+        assert_eq!(crate::sign_in::passkeys_enable_mfa(&rows, account), is_safe);
+    }
+}

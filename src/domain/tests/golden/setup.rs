@@ -42,9 +42,10 @@ pub(super) fn commands() -> Vec<SetupCommand> {
             operator,
         }),
         SetupCommand::RevokeToken(id),
-        SetupCommand::CreateAccountWithToken { new, slug: Some(slug()), secret: secret() },
+        SetupCommand::CreateAccountWithToken { new: new.clone(), slug: Some(slug()), secret: secret() },
         SetupCommand::SetTokenQuota { token: id, max_accounts: Some(300) },
         SetupCommand::SetSuspended(true),
         SetupCommand::ConfirmKeyCopy { keys: vec![300] },
+        SetupCommand::CreateSafeAccount { new, slug: Some(slug()), secret: Some(secret()) },
     ]
 }
