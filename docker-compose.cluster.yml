@@ -7,6 +7,8 @@
 # The nodes find each other by the names in CONCLAVE_DISCOVER and make one cluster, in whatever order they start; with
 # data they just go on. All of them hold the same two secrets, files that `conclave init-secrets` makes once.
 #
+# User 10001 must own them. Confirm your copy with `docker exec -i CONTAINER conclave keys confirm - < COPY/conclave.kek`.
+#
 # After all volumes are lost, restore before `up`. Add the settings of your bucket with a second file, as
 # docs/operate/containers.md shows:
 #
@@ -16,7 +18,6 @@
 # which they do not reach each other. Cutting a node off `peers` parts it from the others while clients still reach it.
 # Nothing is written outside the data folder, so no tmpfs is needed.
 #
-# The image has no CA certificates: mount /etc/ssl/certs/ca-certificates.crt for a backup bucket, SMTP or webhooks.
 # Through the ports below, all clients have the IP address of Docker's gateway, also for access policies.
 #
 # From the environment of compose: CLUSTER_IMAGE, CLUSTER_SECRETS (a folder), CLUSTER_PORT_1 to _3. Their names do not

@@ -97,7 +97,7 @@ is_ready() { curl -fs -o /dev/null --max-time 6 "$(url "$1")/ready"; }
 members() {
   local node
   for node in "${nodes[@]}"; do
-    if is_running "$node" && docker exec "$(container "$node")" /conclave members "$@" 2> /dev/null; then return; fi
+    if is_running "$node" && docker exec "$(container "$node")" /conclave node members "$@" 2> /dev/null; then return; fi
   done
   return 1
 }
@@ -116,7 +116,8 @@ await() {
     done
   done
   until [ "${1:-}" != all-vote ] || [ "$(voters)" = "${#nodes[@]}" ]; do
-    [ "$SECONDS" -lt "$end" ] || die "only $(voters) of ${#nodes[@]} nodes are voters after $patience s"
+    [ "$(voters)" -le "${#nodes[@]}" ] || report_lost_node
+    [ "$SECONDS" -lt "$end" ] || die "$(voters) nodes are voters after $patience s, and not ${#nodes[@]}"
     sleep 0.2
   done
   # A node that was away for less than the leader's patience is counted as if it had not been, until that is over: so it
@@ -127,6 +128,15 @@ await() {
     [ "$SECONDS" -lt "$end" ] || die "all nodes are ready, and yet none can be lost after $patience s: $(members | tail -n 1)"
     sleep 0.2
   done
+}
+
+# A node whose volume was lost has joined as a new member. Says nothing until the leader misses the old one.
+report_lost_node() {
+  local finding
+  finding=$(docker exec "$(container 1)" /conclave doctor | grep -A 1 'where node .* is now' || true)
+  [ -z "$finding" ] || die "a node has lost its volume, and its old member still counts for the quorum:
+$finding
+Run that command after: docker exec $(container 1)"
 }
 
 not_ready() {
@@ -171,7 +181,12 @@ need_ports() {
 need_image() {
   if ! docker image inspect "$image" > /dev/null 2>&1; then
     say "there is no image $image: building it"
-    "$here/scripts/image.sh" "${image%:latest}"
+    # On macOS, the machine's own toolchain makes no Linux binary.
+    if [ "$(uname -s)" = Linux ] && { [ -n "${BIN:-}" ] || command -v cargo > /dev/null; }; then
+      "$here/scripts/image.sh" "${image%:latest}"
+    else
+      docker build -f "$here/Dockerfile.build" -t "$image" "$here"
+    fi
   fi
 }
 

@@ -6,6 +6,7 @@
 #   scripts/image.sh context DIR   with BIN, only the files that the Dockerfile copies
 #   BIN=FILE scripts/image.sh   puts a static binary that is there already into the image
 #   NOTICES=FILE                with BIN, the output of `scripts/supply.sh notices`: then only Docker is needed
+#   CA_BUNDLE=FILE              the CA certificates of the image [Mozilla's, from the package ca-certificates]
 #
 # It is built as a whole (profile `shipped`), by a record of what a busy node does, which scripts/profile.sh made for
 # this version and this compiler. See docs/internals/performance.md.
@@ -43,16 +44,30 @@ build_by_record() {
   install -D "target/$host/shipped/conclave" target/release/conclave
 }
 
+# Debian's own bundle also has the private CAs of this machine, which the image must not trust.
+print_ca_bundle() {
+  local mozilla=/usr/share/ca-certificates/mozilla
+  if [ -n "${CA_BUNDLE:-}" ]; then
+    cat "$CA_BUNDLE"
+  elif [ -d "$mozilla" ]; then
+    awk 1 "$mozilla"/*.crt
+  else
+    printf 'image.sh: the image gets no CA certificates, because %s is missing: set CA_BUNDLE\n' "$mozilla" >&2
+  fi
+}
+
 # write_context DIRECTORY
 write_context() {
-  mkdir -p "$1/lib/conclave/data" "$1/licenses"
+  mkdir -p "$1/lib/conclave/data" "$1/licenses" "$1/etc/ssl/certs"
+  print_ca_bundle > "$1/etc/ssl/certs/ca-certificates.crt"
+  cp /usr/share/doc/ca-certificates/copyright "$1/licenses/CA-CERTIFICATES" 2> /dev/null || true
   cp "$BIN" "$1/conclave"
   cp Dockerfile "$1"
   cp LICENSE "$1/licenses"
   if [ -n "${NOTICES:-}" ]; then cat "$NOTICES"; else scripts/supply.sh notices; fi > "$1/licenses/THIRD-PARTY-NOTICES"
 
   # The image's user is not the owner, whatever the umask is here.
-  chmod -R a+rX "$1/conclave" "$1/licenses"
+  chmod -R a+rX "$1/conclave" "$1/etc" "$1/licenses"
   # Any user must be able to reach a volume at `data`.
   chmod 775 "$1/lib/conclave"
   chmod 770 "$1/lib/conclave/data"

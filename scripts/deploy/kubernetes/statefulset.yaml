@@ -5,7 +5,7 @@ metadata:
   labels:
     app.kubernetes.io/name: conclave
 spec:
-  # More than three: scale up, and the new pods join by themselves. Fewer: `conclave remove` first, then scale down.
+  # More than three: scale up, and the new pods join by themselves. Fewer: `conclave node remove` first, then scale down.
   replicas: 3
   serviceName: conclave-peers
   # All at once: none is ready before it has found the others. Updates still go one after the other.

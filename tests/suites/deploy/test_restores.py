@@ -266,7 +266,7 @@ class Compose(Rehearsal):
         return yaml.safe_load(subprocess.run(command, env=variables, capture_output=True, check=True).stdout)["services"]
 
     def test_the_override_of_the_manual_keeps_the_data_volumes(self):
-        [example] = re.findall(r"```yaml\n(.*?)```", (PROJECT / "docs/operate/containers.md").read_text(), re.DOTALL)
+        [_, example] = re.findall(r"```yaml\n(.*?)```", (PROJECT / "docs/operate/containers.md").read_text(), re.DOTALL)
         override = Path(self.enterContext(tempfile.TemporaryDirectory())) / "override.yml"
         override.write_text(example)
 

@@ -43,7 +43,7 @@ create() {
   local name path options is_read_only=false
   remove
   user=$(sed -n 's/^USER //p' "$here/Dockerfile")
-  mapfile -t variables < <(grep -oE 'CONCLAVE_\w+=\S+' "$here/Dockerfile")
+  mapfile -t variables < <(sed -n '/^ENV /,/[^\\]$/p' "$here/Dockerfile" | grep -oE '\w+=\S+')
 
   mount -t tmpfs -o mode=755 layer "$layer"
   mkdir "$layer/upper" "$layer/work" "$root"
@@ -67,7 +67,7 @@ create() {
     shift
   done
   if $is_read_only; then mount -o remount,bind,ro "$root"; fi
-  launcher=(env -i "${variables[@]}" "$(command -v chroot)" --userspec="$user" --groups="${user#*:}" "$root" /conclave)
+  launcher=(env -i "${variables[@]}" "$(command -v chroot)" --userspec="$user" --groups="${user#*:}" "$root" conclave)
 }
 
 remove() {
@@ -79,13 +79,14 @@ remove() {
   if mountpoint -q "$layer"; then umount --recursive "$layer"; fi
 }
 
-# As `docker exec CONTAINER /conclave`.
+# As `docker exec CONTAINER conclave`.
 conclave() { "${launcher[@]}" "$@"; }
 
 is_up_or_gone() { conclave health || ! kill -0 "$node_pid"; }
 
+# start [ARGUMENT...]: the default is that of the Dockerfile.
 start() {
-  "${launcher[@]}" start > "$log" 2>&1 < /dev/null &
+  "${launcher[@]}" "${@:-start}" > "$log" 2>&1 < /dev/null &
   node_pid=$!
   until_ok 60 is_up_or_gone || true
   conclave health > /dev/null 2>&1 || die "the node does not start: $(cat "$log")"

@@ -9,6 +9,8 @@ if [ -z "${IN_OWN_NAMESPACES:-}" ]; then
     echo "NOT RUN: this suite requires mount and network namespaces, which are not available here" >&2
     exit 1
   fi
+  # The namespaces have no network for the download.
+  PATH=$(source "$(dirname "$0")/../../../scripts/lib.sh" && use_conda oauth2-proxy oauth2-proxy=7.15.1 && echo "$PATH")
   # /tmp is often in memory, and volumes there would not last.
   IN_OWN_NAMESPACES=1 TMPDIR=/var/tmp exec unshare --mount --net "$0" "$@"
 fi
@@ -17,11 +19,16 @@ fi
 source "$(dirname "$0")/../../../scripts/lib.sh"
 # shellcheck source=tests/suites/volumes/engine.sh
 source "$here/tests/suites/volumes/engine.sh"
+# shellcheck source=tests/suites/containers/first_run.sh
+source "$here/tests/suites/containers/first_run.sh"
 : "${BIN:?run this suite with tests/run volumes}"
 use_binary
 trap 'remove; down' EXIT
 umask 022
 ip link set lo up
+# A published port leads to the container's own address, and not to its loopback.
+ip address add 192.0.2.2/32 dev lo
+route=(--noproxy '*' --connect-to localhost::192.0.2.2:)
 
 URL=http://localhost:8080
 HOME_DIRECTORY=/var/lib/conclave
@@ -232,6 +239,70 @@ test_backup_directories_of_root() {
     logs "$setting cannot be written"
     says "$(warnings storage)" "warn: $setting cannot be written" 'chown -R 10001:10001'
   done
+}
+
+test_the_sample() {
+  local arguments
+  read -ra arguments <<< "$(command_with 'dev --sample' | sed 's/.* conclave //')"
+  create
+  "${launcher[@]}" "${arguments[@]}" > "$log" 2>&1 < /dev/null &
+  node_pid=$!
+
+  check_sample "$log"
+  says "$(conclave node members)" '3 voters'
+}
+
+test_an_application_beside_it() {
+  local secret settings
+  named_volume beside $HOME_DIRECTORY
+  create --volume beside:$HOME_DIRECTORY
+  start
+  secret=$(create_application conclave)
+
+  mapfile -t settings < <(print_compose_file | sed -n 's/^ *\(OAUTH2_PROXY_\w*\): /\1=/p' | tr -d '"')
+  env -i "${settings[@]}" OAUTH2_PROXY_CLIENT_SECRET="$secret" "$(command -v oauth2-proxy)" > "$work/application.log" 2>&1 &
+  echo $! > "$work/pid-1"
+  check_application
+}
+
+test_commands_follow_the_flags_of_the_node() {
+  create
+  start start --http-listen 0.0.0.0:8090
+  says "$(conclave node members)" :8090
+}
+
+test_a_backup_through_standard_streams() {
+  named_volume streamed $DATA
+  create --read-only --volume streamed:$DATA
+  start
+  set_up
+  conclave backup save - > "$work/first.backup" 2> /dev/null
+  says "$(conclave backup verify - < "$work/first.backup")" '- is valid'
+  says "$(head -c -9 "$work/first.backup" | conclave backup verify - 2>&1 || true)" 'conclave: -: '
+  says "$(conclave backup verify - < /dev/null 2>&1 || true)" 'require -i'
+
+  named_volume received $DATA
+  cp -a "$work/streamed/data.kek" "$work/received"
+  create --read-only --volume received:$DATA
+  conclave backup restore - < "$work/first.backup" > /dev/null
+  start
+  is_set_up
+}
+
+test_a_private_ca_beside_the_public_ones() {
+  [ "$(grep -c 'BEGIN CERTIFICATE' "$image/etc/ssl/certs/ca-certificates.crt")" -gt 100 ] || die "the image has no public CAs"
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bucket -addext subjectAltName=IP:127.0.0.1 \
+    -addext basicConstraints=CA:FALSE -keyout "$work/bucket.key" -out "$work/ca.pem" 2> /dev/null
+  openssl s_server -accept 9443 -www -key "$work/bucket.key" -cert "$work/ca.pem" > "$work/bucket.log" 2>&1 &
+  echo $! > "$work/pid-2"
+  until_ok 10 grep -q ACCEPT "$work/bucket.log"
+
+  local bucket=(--env CONCLAVE_BACKUP_S3_ENDPOINT=https://127.0.0.1:9443 --env CONCLAVE_BACKUP_S3_ACCESS_KEY_ID=id
+    --env CONCLAVE_BACKUP_S3_SECRET_ACCESS_KEY=secret)
+  create "${bucket[@]}"
+  says "$(conclave backup check s3://backups/a 2>&1 || true)" certificate
+  create "${bucket[@]}" --volume ca.pem:/etc/ssl/certs/private.pem:ro
+  lacks "$(conclave backup check s3://backups/a 2>&1 || true)" certificate
 }
 
 build_image

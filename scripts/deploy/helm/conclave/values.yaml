@@ -26,7 +26,7 @@ bootstrap:
   existingSecret: ""
 
 replicas: 3
-# To lower `replicas`, first run `conclave remove` for the last pods' nodes. Then set this to the new number too.
+# To lower `replicas`, first run `conclave node remove` for the last pods' nodes. Then set this to the new number too.
 confirmScaleDownTo: 0
 
 # Kubernetes allows no change of these after the installation.

@@ -99,7 +99,7 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "conclave.name" .) }}
   {{- $replicas := int $.Values.replicas }}
   {{- if and (lt $replicas (int .spec.replicas)) (ne $replicas (int $.Values.confirmScaleDownTo)) }}
-    {{- $errors = append $errors (printf "fewer replicas can lose the quorum: run `conclave remove` for the last pods' nodes, then set confirmScaleDownTo=%d" $replicas) }}
+    {{- $errors = append $errors (printf "fewer replicas can lose the quorum: run `conclave node remove` for the last pods' nodes, then set confirmScaleDownTo=%d" $replicas) }}
   {{- end }}
 {{- end }}
 
