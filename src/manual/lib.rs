@@ -71,6 +71,9 @@ async fn show_path(_: &Api, call: &Call, path: &str) -> Answer {
 
     // Messages of the CLI name pages by their files.
     let name = path.strip_suffix(".md").unwrap_or(path);
+    if let Some(successor) = files::find_successor(name) {
+        return redirect(&format!("{ROOT}/{successor}"));
+    }
     let Some(text) = files::read_page(name) else {
         return Page::new("Page not found", Content::NotFound).send(call, StatusCode::NOT_FOUND);
     };

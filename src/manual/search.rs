@@ -12,6 +12,26 @@ const MAX_RESULTS: usize = 30;
 const EXCERPT_WORDS: usize = 30;
 const WORDS_BEFORE_MATCH: usize = 8;
 
+/// What people type, and the manual's term for it.
+const SYNONYMS: [(&str, &str); 16] = [
+    ("2fa", "mfa"),
+    ("two-factor", "mfa"),
+    ("two factor", "mfa"),
+    ("otp", "authenticator"),
+    ("sign up", "registration"),
+    ("sign-up", "registration"),
+    ("signup", "registration"),
+    ("log in", "sign-in"),
+    ("signin", "sign-in"),
+    ("log out", "sign-out"),
+    ("sign out", "sign-out"),
+    ("signout", "sign-out"),
+    ("e-mail", "email"),
+    ("k8s", "kubernetes"),
+    ("theme", "branding"),
+    ("deprovision", "offboard"),
+];
+
 /// Takes memory only on a node where somebody searches.
 static ENTRIES: LazyLock<Vec<Entry>> =
     LazyLock::new(|| list_pages().filter(|name| *name != INDEX).flat_map(read_entries).collect());
@@ -33,7 +53,7 @@ struct Entry {
 
 /// The best hits first.
 pub(crate) fn search(query: &str) -> Vec<Hit> {
-    let query = query.to_lowercase();
+    let query = replace_synonyms(query);
     let words = query.split_whitespace().map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()));
     let words: Vec<&str> = words.filter(|word| !word.is_empty()).take(MAX_WORDS).collect();
     let Some(longest) = words.iter().max_by_key(|word| word.len()) else {
@@ -51,6 +71,13 @@ pub(crate) fn search(query: &str) -> Vec<Hit> {
     matches.into_iter().take(MAX_RESULTS).map(create_hit).collect()
 }
 
+fn replace_synonyms(query: &str) -> String {
+    let padded = format!(" {} ", query.to_lowercase());
+    SYNONYMS
+        .iter()
+        .fold(padded, |query, (typed, term)| query.replace(&format!(" {typed} "), &format!(" {term} ")))
+}
+
 impl Entry {
     fn contains(&self, words: &[&str]) -> bool {
         words.iter().all(|word| self.lowercase_title.contains(word) || self.lowercase_text.contains(word))
@@ -59,7 +86,9 @@ impl Entry {
     /// Words in the title count most, then pages about tasks, then the exact phrase.
     fn rank(&self, words: &[&str]) -> (usize, bool, bool) {
         let in_title = words.iter().filter(|word| self.lowercase_title.contains(*word)).count();
-        let is_task = !["reference/", "internals/"].iter().any(|chapter| self.page.starts_with(chapter));
+        let is_task = !["reference/", "internals/", "connect/recipes/"]
+            .iter()
+            .any(|chapter| self.page.starts_with(chapter));
         let has_phrase = in_title == words.len() || self.lowercase_text.contains(&words.join(" "));
         (in_title, is_task, has_phrase)
     }
@@ -99,8 +128,13 @@ mod tests {
 
     #[test]
     fn the_page_about_a_topic_comes_first() {
-        for (query, page) in [("End DATES", "administer/end-dates"), ("\"branding\"?", "administer/branding")]
-        {
+        for (query, page) in [
+            ("End DATE", "administer/offboarding"),
+            ("\"branding\"?", "administer/branding"),
+            ("2FA", "administer/mfa"),
+            ("sign up", "administer/users"),
+            ("k8s", "operate/kubernetes"),
+        ] {
             let hits = search(query);
             let first = &hits.first().unwrap().url;
             assert!(first.starts_with(&format!("{ROOT}/{page}#")), "{query}: {first}");

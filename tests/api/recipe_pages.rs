@@ -1,4 +1,4 @@
-//! The pages in `docs/connect/recipes/` are generated from `src/api/recipes/`.
+//! The pages in `docs/connect/recipes/` are generated from the tested recipes in `src/api/recipes/`. The console has the others too.
 //! `CONCLAVE_GOLDEN=write cargo test --test api recipe_pages` rewrites them.
 
 use std::fs;
@@ -32,7 +32,7 @@ fn page(recipe: &Recipe) -> String {
     });
     let credentials = if steps.iter().any(|step| step.code.contains(CERTIFICATE_PLACEHOLDER)) {
         format!(
-            "Replace `{CERTIFICATE_PLACEHOLDER}` with the [application's certificate](../saml.md#2-configure-the-application), as PEM."
+            "Replace `{CERTIFICATE_PLACEHOLDER}` with the [application's certificate](../saml.md), as PEM."
         )
     } else if recipe.is_saml() {
         "[SAML](../saml.md) describes the settings, and where to find the certificate.".to_owned()
@@ -44,7 +44,8 @@ fn page(recipe: &Recipe) -> String {
         )
     };
     let (protocol, choice, access) = if recipe.is_saml() {
-        let access = " Only you can sign in until you change the [access rule](../../administer/application-access.md).";
+        let access =
+            " Only you can sign in until you change the [access rule](../../administer/applications.md).";
         ("SAML", format!("**{label}** under **SAML**"), access)
     } else {
         ("OIDC", format!("**{label}**"), "")
@@ -62,8 +63,7 @@ fn page(recipe: &Recipe) -> String {
             "In the console, open **Applications**, select **New application**, then {choice}{enter}. The next page shows\n\
              the configuration below with your values filled in.{access}"
         ),
-        "With the API and [`$URL`, `$ACCOUNT` and `$TOKEN`](../../get-started/quick-start.md#call-the-api):"
-            .to_owned(),
+        "With the API:".to_owned(),
         format!(
             "```sh\ncurl -s --fail-with-body \"$URL/v1/accounts/$ACCOUNT/clients\" -H \"Authorization: Bearer $TOKEN\" --json '{:#}'\n```",
             Value::Object(body)
@@ -87,29 +87,34 @@ fn paragraphs(Step { text, language, code, values }: &Step) -> impl Iterator<Ite
 }
 
 fn index() -> String {
-    let row = |recipe: &Recipe| {
-        let check = match (&recipe.tested, &recipe.compared) {
-            (Some(how), _) => format!("**Tested** | {how}"),
-            (None, Some(source)) => format!("Untested | Compared with {source}"),
-            (None, None) => "Untested | Neither run nor compared".to_owned(),
+    let row = |category: Category| {
+        let name = |recipe: &Recipe| match recipe.tested {
+            Some(_) => format!("[{}]({}.md)", recipe.label, recipe.name),
+            None => recipe.label.clone(),
         };
-        format!("| [{}]({}.md) | {} | {check} |", recipe.label, recipe.name, recipe.category.label())
+        let [tested, untested] = [true, false].map(|is_tested| {
+            let recipes =
+                category.recipes().into_iter().filter(|recipe| recipe.tested.is_some() == is_tested);
+            recipes.map(name).collect::<Vec<_>>().join(", ")
+        });
+        format!("| {} | {tested} | {untested} |", category.label())
     };
-    let rows: Vec<_> = Category::ALL.into_iter().flat_map(Category::recipes).map(row).collect();
+    let rows = Category::ALL.map(row);
     let text = fs::read_to_string(format!("{DIRECTORY}/README.md")).unwrap();
     let (introduction, _) = text.split_once(HEADING).unwrap();
     format!(
-        "{introduction}{HEADING}\n| Product | Category | Status | How it was checked |\n|---|---|---|---|\n{}\n",
+        "{introduction}{HEADING}\n| Category | Tested | Untested, only in the console |\n|---|---|---|\n{}\n",
         rows.join("\n")
     )
 }
 
 #[test]
 fn the_manual_has_a_current_page_for_each_recipe() {
-    let pages = Recipe::all().iter().map(|recipe| (recipe.name, page(recipe))).chain([("README", index())]);
+    let tested = || Recipe::all().iter().filter(|recipe| recipe.tested.is_some());
+    let pages = tested().map(|recipe| (recipe.name, page(recipe))).chain([("README", index())]);
     let changed: String = pages
         .filter_map(|(name, text)| differs(&format!("../../docs/connect/recipes/{name}.md"), &text))
         .collect();
     assert!(changed.is_empty(), "CONCLAVE_GOLDEN=write rewrites {changed}");
-    assert_eq!(fs::read_dir(DIRECTORY).unwrap().count(), Recipe::all().len() + 1, "a page has no recipe");
+    assert_eq!(fs::read_dir(DIRECTORY).unwrap().count(), tested().count() + 1, "a page has no recipe");
 }
