@@ -2,6 +2,7 @@
 needs slapd ldapwhoami openssl
 
 prepare() {
+  sign_in_cli
   # shellcheck source=tests/suites/ldap_source/slapd.sh
   source "$PROJECT/tests/suites/ldap_source/slapd.sh"
   mkdir directory
@@ -14,5 +15,10 @@ prepare() {
   start_slapd "$PWD/directory" ldap://127.0.0.1:8088
 }
 
-has_ended() { api GET identity-providers/corp/sync | jq -e '.state != "running"'; }
-after dry_run eventually has_ended
+users_sign_in() {
+  api GET identity-providers/corp | jq -e '.user_attributes.phones == "telephoneNumber[]"'
+  conclave provider test corp
+  api GET users/ben
+  sign_in amara KettleOnShelf9
+}
+after user_attributes users_sign_in

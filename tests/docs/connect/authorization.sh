@@ -5,7 +5,7 @@ prepare() {
   api POST roles '{"name": "record-reader", "permissions": ["record:read"]}'
 }
 
-# What the page says in prose and in its table.
+# What the page says in prose.
 check_claims() {
   [ "$(conclave access resources --user amara read record)" = $'record/42\nrecord/43' ]
   [ "$(conclave access actions --user amara record/42)" = read ]

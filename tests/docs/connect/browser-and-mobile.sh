@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # scripts/clients/browser_apps.py runs the page's script in a browser. This checks what it says of CORS and refresh tokens.
 
+varying_fields user_code
+
 prepare() { sign_in_cli; }
 
 token() { curl -sS -D headers "$URL/oidc/$ACCOUNT/token" -H 'Origin: https://notes.example.com' -d client_id=notes "$@"; }
@@ -20,4 +22,14 @@ refresh_tokens_rotate() {
   third=$(refresh "$second" | jq -er .refresh_token)
   [ "$(refresh "$first" | jq -r .refresh_token)" = "$third" ]
 }
-after 'app create' refresh_tokens_rotate
+after 'app create notes' refresh_tokens_rotate
+
+approve_the_device() {
+  local code question page=$URL/oidc/$ACCOUNT/device
+  code=$(jq -r .user_code device.json)
+  rm -f "$SCRATCH/cookies"
+  hosted_sign_in "$URL/me/$ACCOUNT" maya
+  question=$(browse "$page" -d "user_code=$code" | form_value question)
+  browse "$page" -d "user_code=$code" -d "question=$question" -d answer=allow
+}
+before grant-type:device_code approve_the_device

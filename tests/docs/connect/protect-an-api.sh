@@ -6,7 +6,7 @@ prepare() { sign_in_cli; }
 register_the_service() {
   conclave app create example-api --set 'resources=["https://api.example.com"]'
   conclave role create order-reader --permission orders:read
-  conclave api POST service-accounts --data '{"name": "reports", "roles": ["order-reader"]}'
+  conclave service-account create reports --role order-reader
   conclave app create reports --type machine --service-account reports --json > reports.json
 }
 before reports.json register_the_service
@@ -18,7 +18,7 @@ other_tokens_are_rejected() {
 }
 after /introspect other_tokens_are_rejected
 
-# The table at the end of the page.
+# What docs/reference/tokens-and-claims.md says of the tokens of /v1.
 api_tokens_validate_offline() {
   python3 - "$URL/v1/accounts/$ACCOUNT" "$TOKEN" "$(curl -sS "$URL/v1/accounts/$ACCOUNT" -H "Authorization: Bearer $TOKEN" | jq -r .issuer)" << 'EOF'
 import sys

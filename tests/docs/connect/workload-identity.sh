@@ -20,7 +20,19 @@ request_job_token() {
   ISSUER=$(curl -fsS "$URL/oidc/$ACCOUNT/.well-known/openid-configuration" | jq -er .issuer)
   curl -fsS "$url&audience=$ISSUER" -H "Authorization: Bearer $bearer" | jq -er .value > token.jwt
 }
-before client_assertion_type request_job_token
+
+# What the page says of other platforms, and of testing a token.
+the_token_is_accepted() {
+  request_job_token
+  curl -fsS "$ISSUER/token" -d grant_type=client_credentials -d scope=conclave -d client_id=iam-github \
+    -d client_assertion_type=urn:ietf:params:oauth:client-assertion-type:jwt-bearer -d "client_assertion=$(cat token.jwt)"
+
+  api POST clients/iam-github/federated-credentials \
+    "{\"label\": \"Releases\", \"issuer\": \"$GITHUB\", \"claims\": {\"repository_id\": \"456789\", \"ref\": \"refs/tags/v*\"}}"
+  conclave app federated-credentials test iam-github --token-file token.jwt --json |
+    jq -e '.accepted and [.results[].failed_rule] == [null, "claim"]'
+}
+after 'app create iam-github' the_token_is_accepted
 
 as_job() { env -u CONCLAVE_TOKEN CONCLAVE_CLIENT_ID=iam-github CONCLAVE_CLIENT_ASSERTION_FILE=token.jwt conclave "$@"; }
 job_is_out() { ! as_job role list; }

@@ -1,4 +1,11 @@
 //! Which tokens a federated credential accepts, and the rules that keep it from accepting those of strangers.
+//!
+//! # What a name or an ID does not prove
+//! On GitLab, a merge request's pipeline has the `ref_path` of its source branch, which a fork can name `main`. Up to
+//! GitLab 18.2.1, it also has the target's `project_id` if it runs there. So presets require `pipeline_source` too.
+//!
+//! In Kubernetes, `sub` also matches a service account that is created again under the same name. The claim
+//! `/kubernetes.io/serviceaccount/uid` does not.
 
 use std::collections::BTreeMap;
 

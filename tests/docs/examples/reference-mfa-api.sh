@@ -1,0 +1,4 @@
+# shellcheck shell=bash
+needs oathtool
+
+prepare() { create_user maya; }
