@@ -2,6 +2,7 @@
 
 mod addresses;
 mod app_passwords;
+mod details;
 mod dev;
 mod factors;
 mod invitations;

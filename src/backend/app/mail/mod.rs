@@ -14,6 +14,7 @@
 //! connection breaks when the mail server has the whole mail and has not answered yet; this process dies between that answer
 //! and the commit of the result; or this node is cut off, or delayed by the server, for 10 s while the leader changes.
 
+mod details;
 mod device;
 mod line_by_line;
 mod look;

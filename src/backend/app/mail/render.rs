@@ -9,7 +9,7 @@ use conclave_cluster::state::View;
 use super::look::Look;
 use super::safe_text::{has_foreign_link, has_link, person_name};
 use super::texts::{self, Texts, fill};
-use super::{device, preview};
+use super::{details, device, preview};
 use crate::app::openid::IssuerUrls;
 use crate::app::{App, Failure, links};
 use crate::auth::mail_link::LinkName;
@@ -132,6 +132,7 @@ impl App {
             None => stored(chosen)?.or(stored(fallback)?),
         };
         let own = own.filter(|(texts, own)| known.are_safe_in(own, texts, mail, host_of(&issuer.endpoints)));
+        let is_built_in = own.is_none();
         let (texts, template) = own.unwrap_or_else(|| (chosen, chosen.text_of(&mail.content)));
 
         let values = known.owned(texts, mail);
@@ -143,6 +144,12 @@ impl App {
         };
         let (before, after) = template.paragraphs(kind).ok_or(Rejection::Damaged)?;
         let (mut before, mut after) = (filled(&before), filled(&after));
+        // An account's own template decides what its emails reveal.
+        if is_built_in {
+            for (what, value) in details::list(rows, account, (mail, self.now(rows)), texts)? {
+                before.push(write(texts, texts.get("detail"), &[("what", what), ("value", &value)]));
+            }
+        }
         if mail.content.purpose() == Some(Purpose::NewPassword) {
             after.extend(self.factors_of(rows, account, mail, texts, &known.site)?);
         }
