@@ -48,7 +48,7 @@ async fn show(page: &Page<'_>) -> Answer {
     let owned =
         in_background(page.api, page.caller, move |app, caller| list_owned(app, caller, &rows)).await?;
     page.show(&Overview {
-        frame: Frame::new(page, Section::Configurations, "Configuration as code")?,
+        frame: Frame::new(page, Section::Settings, "Configuration as code")?,
         configurations: owned.into_iter().map(|(name, objects)| (name, by_kind(objects))).collect(),
     })
 }

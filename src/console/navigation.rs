@@ -33,13 +33,10 @@ pub(super) enum Section {
     /// Access requests and access reviews.
     Governance,
     Audit,
-    Statistics,
     Webhooks,
     Branding,
     Mail,
-    Sms,
     Settings,
-    Configurations,
     /// The nodes and accounts, for operators.
     Cluster,
     /// A page for every user, outside the sections.
@@ -131,7 +128,6 @@ const GROUPS: [(&str, &[Link]); 5] = [
         "Monitoring",
         &[
             link(Section::Audit, "/audit", "Audit log", "log", permission::READ_AUDIT),
-            link(Section::Statistics, "/statistics", "Statistics", "chart", permission::READ_AUDIT),
             link(Section::Webhooks, "/webhooks", "Webhooks", "bolt", permission::READ_WEBHOOKS),
         ],
     ),
@@ -140,9 +136,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
         &[
             link(Section::Branding, "/branding", "Branding", "drop", permission::READ_SETTINGS),
             link(Section::Mail, "/mail", "Email", "mail", permission::READ_USERS),
-            link(Section::Sms, "/sms", "SMS", "chat", permission::READ_SETTINGS),
             link(Section::Settings, "/settings", "Settings", "settings", permission::READ_SETTINGS),
-            link(Section::Configurations, "/config", "Config as code", "branch", permission::READ_SETTINGS),
         ],
     ),
 ];

@@ -24,6 +24,7 @@ use crate::domain::openid::client::ClientId;
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{Action, Reply, UserId, level, readable};
 use crate::http::problem::Problem;
+use crate::http::query::split_off;
 use item::ItemRow;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -86,11 +87,6 @@ struct ListQuery {
 }
 
 #[derive(Deserialize)]
-struct ConfirmForm {
-    client: String,
-}
-
-#[derive(Deserialize)]
 struct ExportQuery {
     format: Option<OffboardingFormat>,
 }
@@ -108,6 +104,11 @@ pub(super) fn landing_page(page: &Page<'_>, user: UserId, fallback: String) -> R
 }
 
 impl OffboardingPanel {
+    /// Whether several items can be confirmed at once.
+    pub(super) fn has_selection(&self) -> bool {
+        self.items.iter().filter(|item| item.may_confirm).count() > 1
+    }
+
     pub(super) async fn load(page: &Page<'_>, user: UserId) -> Result<Self, Problem> {
         Self::new(page, &load_details(page, user).await?)
     }
@@ -201,10 +202,21 @@ async fn export(page: &Page<'_>, user: &str) -> Answer {
 
 async fn confirm(page: &Page<'_>, user: &str) -> Answer {
     let user = user.parse().map_err(|_| bad_id())?;
-    let client = ClientId::parse(&page.form::<ConfirmForm>()?.client).map_err(|_| bad_id())?;
+    let (selected, _) = split_off(page.call.form_text()?, "client");
+    let clients: Result<Vec<_>, _> = selected.iter().map(|id| ClientId::parse(id)).collect();
+    let clients = clients.map_err(|_| bad_id())?;
 
-    let done = page.execute(Action::Offboarding(OffboardingCommand::Confirm { user, client })).await?;
-    let message = if done.reply == Reply::Changed(false) {
+    let request = page.request()?;
+    let mut is_changed = false;
+    for (step, client) in (0..).zip(clients) {
+        let action = Action::Offboarding(OffboardingCommand::Confirm { user, client });
+        let done = page.submit(&request.step(step), action).await.map_err(|failure| page.problem(failure))?;
+        is_changed |= done.reply != Reply::Changed(false);
+    }
+
+    let message = if selected.is_empty() {
+        "Select the applications that are done."
+    } else if !is_changed {
         "No changes were needed."
     } else {
         "Marked as done. The audit log says who confirmed it."

@@ -121,7 +121,7 @@ impl SmsPage {
         let (rows, account, now) = (permit.rows(), permit.account(), page.now());
         let gateway = sms::find_gateway(rows, account)?;
         Ok(Self {
-            frame: Frame::new(page, Section::Sms, "SMS")?,
+            frame: Frame::new(page, Section::Settings, "SMS")?,
             input: Input::of(gateway.as_ref()),
             errors: Errors::default(),
             gateway,
@@ -181,7 +181,7 @@ async fn send_test(page: &Page<'_>) -> Answer {
 }
 
 async fn ask_to_delete(page: &Page<'_>) -> Answer {
-    let frame = Frame::new(page, Section::Sms, "Delete the SMS gateway?")?;
+    let frame = Frame::new(page, Section::Settings, "Delete the SMS gateway?")?;
     let text = "Users whose only factor is a phone then need a recovery code, or a reset of their MFA.";
     let same = by_api(&frame, "DELETE", "sms");
     ask_first(page, frame, text, "Delete gateway", path(page), same)

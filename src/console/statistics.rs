@@ -104,7 +104,7 @@ async fn statistics(page: &Page<'_>) -> Answer {
     };
     let figures = [Figure::SignIns, Figure::Failed, Figure::ActiveUsers, Figure::NewUsers];
     let template = StatisticsPage {
-        frame: Frame::new(page, Section::Statistics, "Statistics")?,
+        frame: Frame::new(page, Section::Audit, "Statistics")?,
         periods: PERIODS.map(|one| (one.value, one.label, one.name == period.name)).into(),
         period: period.value,
         unit: period.unit,

@@ -50,6 +50,24 @@ async fn a_deleted_user_keeps_a_page_until_all_is_done() {
 }
 
 #[tokio::test]
+async fn several_items_are_confirmed_at_once() {
+    let world = World::new();
+    let account = world.account().await;
+    for id in ["aws", "crm", "wiki"] {
+        let client = json!({"id": id, "name": id, "redirect_uris": ["https://stories.test/callback"]});
+        account.send(&world, 0, "POST", "/clients", client).await.is(201);
+    }
+    account.send(&world, 0, "PATCH", "/settings", json!({"strict_offboarding": true})).await.is(200);
+    let page = format!("/users/{}", account.user(&world, "omar", &[]).await.id);
+    let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
+    admin.post(&format!("{page}/disable"), &[]).await.says("3 open").says("Mark selected as done");
+
+    let confirm = format!("{page}/confirm-offboarding");
+    admin.post(&confirm, &[]).await.says("Select the applications").says("3 open");
+    admin.post(&confirm, &[("client", "aws"), ("client", "wiki")]).await.says("1 open");
+}
+
+#[tokio::test]
 async fn unopened_applications_can_be_confirmed_and_exported() {
     let world = World::new();
     let account = world.account().await;
