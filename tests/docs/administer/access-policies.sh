@@ -8,7 +8,7 @@ prepare() {
 use_other_commands() {
   conclave policy test --app payroll --user amara | grep '^Denied'
   conclave policy test --administration --address 203.0.113.7 | grep 'in one of its networks'
-  conclave policy set mfa-outside --app payroll --require phr | grep '(enforced)'
+  conclave policy set mfa-outside --app payroll --require passkey | grep '(enforced)'
   conclave policy report-only mfa-outside | grep '(report_only)'
   conclave policy show mfa-outside --json | jq -e '.require == "phr"'
   { conclave policy enforce admin-networks --yes 2>&1 || true; } | grep 'lock you out'

@@ -10,4 +10,5 @@ prepare() {
   conclave group add Treasury tove
 }
 
-after 'requests.csv' grep '"approved".*"Year-end closing".*"Today only"' requests.csv
+is_exported() { conclave request list --group 'Ledger editors' --csv | grep '"approved".*"Year-end closing".*"Today only"'; }
+after 'request approve' is_exported

@@ -14,3 +14,6 @@ prepare() {
 }
 
 after 'review evidence' grep '"removed".*"Moved to Sales"' ledger-review.csv
+
+repeats() { conclave review repeat "$REVIEW" --name 'Ledger, second quarter'; }
+after 'review evidence' repeats

@@ -1,6 +1,16 @@
 # shellcheck shell=bash
-has_slug() { curl -fsS "$URL/v1/accounts/fernway" -H "Authorization: Bearer $TOKEN" | jq -e '.slug == "fernway"'; }
-after '--slug fernway' has_slug
+changes_slug() {
+  conclave account set "$ACCOUNT" --slug fernway
+  curl -fsS "$URL/v1/accounts/fernway" -H "Authorization: Bearer $TOKEN" | jq -e '.slug == "fernway"'
+}
+after '--slug logistics' changes_slug
+
+has_safe_defaults() {
+  local ACCOUNT=acme TOKEN
+  TOKEN=$(sign_in it@acme.example "$ROOT_PASSWORD")
+  api GET settings | jq -e .strict_delegation
+}
+after create-acme has_safe_defaults
 
 rejects_new_tenant() {
   curl -sS "$URL/v1/accounts" --json "{\"email\": \"eve@example.net\", \"password\": \"$PASSWORD\"}" | jq -e '.code == "switched_off"'
@@ -11,4 +21,4 @@ revokes_token() {
   conclave account token revoke "$(conclave account token list | awk '/signup-service/ { print $1 }')"
   curl -sS "$URL/v1/cluster/accounts" -H "Authorization: Bearer $TENANT_TOKEN" --json '{}' | jq -e '.code == "not_operator"'
 }
-after 'acme/groups' revokes_token
+after create-acme revokes_token

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # The harness restores its sample from a backup, which drops failed sign-ins.
 own_nodes
-# The numbers of audit records and of recent hires depend on the time of day.
-varies '\b\d{5}\b' '\d+(?= users)'
 
 # The page promises that an auditor can do all of it.
 prepare() {
@@ -24,7 +22,15 @@ check_api() {
   api POST access/preview '{"actions": [{"action": "delete_group", "group": "Platform"}]}' |
     jq -e --argjson members "$(conclave group users Platform | wc -l)" 'any(.differences[]; .id == "aws" and .lost.users == $members)'
 }
-after '--dry-run' check_api
+after 'user access' check_api
+
+check_cli() {
+  conclave user administrators --without-mfa | grep 'kenji.tanaka.*IT admins > role administrator'
+  conclave user sign-in-failures carla.rossi | grep 'Not in any group or role that Vault allows'
+  conclave audit list --user carla.rossi --action group.remove-member | grep 'Ben Novak removed Carla Rossi from the group Platform'
+  conclave group delete Platform --dry-run | grep '1 user keeps it through the group Data: grace.liu'
+}
+after 'user access' check_cli
 
 check_evidence() {
   grep kenji.tanaka evidence/administrators.csv

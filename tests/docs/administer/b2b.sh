@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 runs_on_sample
-rewrite https://sso.acme.example http://127.0.0.1:8080/acme
 
 prepare() {
   sign_in_cli
@@ -12,7 +11,7 @@ after '--invite' email_to ana@acme.example
 
 is_forbidden() { { api "$@" || true; } | jq -e '.status == 403'; }
 
-# What the page says of a manager, who is not linked to the provider and so keeps a password.
+# What the page says of a manager.
 manager_reaches_only_acme() {
   local globex manager
   globex=$(api GET groups/customer-globex | jq -er .id)
@@ -20,6 +19,8 @@ manager_reaches_only_acme() {
   manager=$(sign_in acme-lead)
 
   CONCLAVE_TOKEN=$manager conclave group add customer-acme raj@globex.example
+  conclave app create portal --redirect-uri https://portal.example.com/callback --set shared_groups=all \
+    --set 'claims=[{"name": "customers", "from": "groups", "list": true}]'
   conclave app preview portal --user raj@globex.example --json | jq -e '.id_token.customers | length == 2'
 
   local TOKEN=$manager
@@ -28,7 +29,7 @@ manager_reaches_only_acme() {
   is_forbidden GET "groups/$globex/members"
   is_forbidden POST users/raj@globex.example/disable
   is_forbidden PUT users/raj@globex.example/password '{"new_password": "teapot under the stairs"}'
-  is_forbidden POST invitations '{"emails": ["new@acme.example"], "groups": ["customer-acme"]}'
+  is_forbidden POST invitations '{"emails": ["new@acme.example"], "groups": ["customer-globex"]}'
 }
 after 'role create acme-manager' manager_reaches_only_acme
 
@@ -40,3 +41,15 @@ scim_client_reads_other_customers() {
     jq -e '.totalResults == 1'
 }
 after 'role create acme-manager' scim_client_reads_other_customers
+
+# The reason for the page's order of the two removals.
+only_the_role_ends_a_manager() {
+  local manager
+  manager=$(sign_in acme-lead)
+  CONCLAVE_TOKEN=$manager conclave group add customer-acme acme-lead
+
+  conclave role unassign acme-manager acme-lead
+  conclave group remove customer-acme acme-lead
+  ! CONCLAVE_TOKEN=$manager conclave group add customer-acme acme-lead
+}
+after 'role unassign' only_the_role_ends_a_manager

@@ -3,10 +3,7 @@ runs_on_sample
 varies '[A-Z]{4}-[A-Z]{4}'
 
 case $MODE in
-  tenant)
-    rewrite maya.lindqvist "$ADMIN"
-    rewrite '  default  ' '  482916305774  '
-    ;;
+  tenant) rewrite maya.lindqvist "$ADMIN" ;;
   setup) rewrite maya.lindqvist admin ;;
 esac
 
@@ -24,3 +21,18 @@ prepare() {
 
 log_in() { approve_login "$URL" --account "$ACCOUNT" --context fernway; }
 instead 'conclave login' log_in
+
+create_key() {
+  conclave role create reporter --template auditor
+  API_KEY=$(api POST service-accounts '{"name": "reports", "roles": ["reporter"]}' | jq -er .api_key)
+  export API_KEY
+}
+before CONCLAVE_API_KEY create_key
+
+use_other_commands() {
+  conclave resource set deploy/eu-1 --parent region/eu
+  conclave access resources --user tove staging deploy | grep deploy/eu-1
+  conclave context list | grep 'fernway.*yes'
+  conclave logout | grep 'Signed out of fernway'
+}
+after CONCLAVE_API_KEY use_other_commands

@@ -8,3 +8,6 @@ prepare() {
 
 add_as_lead() { CONCLAVE_TOKEN=$(sign_in amara) conclave group add Checkout jonas; }
 after 'checkout-lead amara' add_as_lead
+
+invite_as_lead() { CONCLAVE_TOKEN=$(sign_in amara) conclave user invite ida@example.com --group Checkout; }
+after iam:users:invite invite_as_lead

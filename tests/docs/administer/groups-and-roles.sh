@@ -4,3 +4,6 @@ prepare() {
   sign_in_cli
   create_user amara
 }
+
+lists_inherited_members() { conclave group users Staff | grep 'amara.*Infrastructure > Staff'; }
+after 'group create Staff' lists_inherited_members

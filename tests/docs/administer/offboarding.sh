@@ -41,3 +41,10 @@ check_leaver() {
   api GET 'audit?action=user.offboarded' | jq -e '.items | length == 1'
 }
 after 'user access' check_leaver
+
+create_contractors() {
+  create_user noor
+  create_user tomas
+  conclave group create 'Incident response'
+}
+before '--expires' create_contractors

@@ -1,5 +1,9 @@
 //! The items of a review as CSV.
 //!
+//! The facts about a holder are those at the start. At the close, `access_at_close` has what the holder had by any
+//! grant, `eligible_at_close` what they could only activate, and `accounts_at_close` the applications that no longer
+//! admitted them, but had not confirmed a deactivation. `added_at_close` marks a grant that was made during the review.
+//!
 //! # Why no byte may change
 //! The audit log has the SHA-256 of each closed review's file, and every later release must write that file again. So a line
 //! depends only on its stored item and section. Logins change and are erased, so only another form of the file has them.

@@ -1,4 +1,7 @@
 //! Access reports as CSV. Each row is one path of one user, and says enough to be read without the others.
+//!
+//! `expires_at` is the earliest end of the user, the membership and the binding. `last_granted_by` names the grantor of
+//! the newest step, which completed the path.
 
 use std::io;
 use std::ops::ControlFlow;

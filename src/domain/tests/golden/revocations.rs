@@ -10,23 +10,16 @@ const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/re
 
 #[test]
 fn the_manual_shows_what_each_event_revokes() {
-    let mut table = String::from("| Event |");
-    for kind in Kind::ALL {
-        write!(table, " {} |", heading(kind)).unwrap();
-    }
-    writeln!(table, " Provisioned accounts | Outlasts a restore |\n|{}", "---|".repeat(Kind::ALL.len() + 3))
-        .unwrap();
+    let mut table = String::from("| Event | Revokes | Outlasts a restore |\n|---|---|---|\n");
     for cause in variants::all::<Cause>() {
-        write!(table, "| {} |", event(cause)).unwrap();
-        for (kind, share) in Kind::ALL.into_iter().zip(cause.shares()) {
-            write!(table, " {} |", cell(kind, share)).unwrap();
-        }
-        table.push_str(match cause.provisioned_accounts() {
-            ProvisionedAccounts::Keep => "  |",
-            ProvisionedAccounts::Deactivate => " deactivated |",
-            ProvisionedAccounts::Block => " must be inactive or unlinked first |",
-        });
-        writeln!(table, " {} |", if cause.outlasts_restore() { "yes" } else { "" }).unwrap();
+        let revoked = list_revoked(cause);
+        let provisioned = match cause.provisioned_accounts() {
+            ProvisionedAccounts::Keep => "",
+            ProvisionedAccounts::Deactivate => ". Provisioned accounts are deactivated",
+            ProvisionedAccounts::Block => ". Provisioned accounts must be inactive or unlinked first",
+        };
+        let outlasts = if cause.outlasts_restore() { "yes" } else { "" };
+        writeln!(table, "| {} | {revoked}{provisioned} | {outlasts} |", event(cause)).unwrap();
     }
     table.push('\n');
     table.push_str(&write_table_of_clients());
@@ -42,17 +35,22 @@ fn the_manual_shows_what_each_event_revokes() {
     }
 }
 
-fn write_table_of_clients() -> String {
-    let mut table = String::from("| Event for an application |");
-    for kind in clients::Kind::ALL {
-        table.push_str(match kind {
-            clients::Kind::Secrets => " Client secrets |",
-            clients::Kind::FederatedCredentials => " Federated credentials |",
-            clients::Kind::Sessions => " Sessions and tokens |",
-        });
-    }
-    writeln!(table, "\n|{}", "---|".repeat(clients::Kind::ALL.len() + 1)).unwrap();
+/// Names what is kept instead, if that is little.
+fn list_revoked(cause: Cause) -> String {
+    let shares = || Kind::ALL.into_iter().zip(cause.shares());
+    let kept: Vec<&str> =
+        shares().filter(|(_, share)| *share == Share::Keep).map(|(kind, _)| name(kind)).collect();
+    let is_whole = shares().all(|(_, share)| matches!(share, Share::Keep | Share::All));
 
+    match kept.len() {
+        0 if is_whole => "everything".to_owned(),
+        1..=3 if is_whole => format!("everything except {}", kept.join(", ")),
+        _ => shares().filter_map(|(kind, share)| describe(kind, share)).collect::<Vec<_>>().join(", "),
+    }
+}
+
+fn write_table_of_clients() -> String {
+    let mut table = String::from("| Event for an application | Revokes |\n|---|---|\n");
     for cause in clients::Cause::ALL {
         let event = match cause {
             clients::Cause::SecretRevoked => "A client secret is revoked",
@@ -61,28 +59,39 @@ fn write_table_of_clients() -> String {
             clients::Cause::ClientDeleted => "The application is deleted",
             clients::Cause::ProfileSet => "The application gets the profile `fapi2`",
         };
-        let cells = cause.shares().map(|share| match share {
-            clients::Share::Keep => "",
-            clients::Share::All => "all",
-            clients::Share::Named => "that one",
-            clients::Share::Via => "from client credentials grants with it",
-        });
-        writeln!(table, "| {event} | {} |", cells.join(" | ")).unwrap();
+        let shares = clients::Kind::ALL.into_iter().zip(cause.shares());
+        let revoked: Vec<String> =
+            shares.filter_map(|(kind, share)| describe_for_client(kind, share)).collect();
+        writeln!(table, "| {event} | {} |", revoked.join(", ")).unwrap();
     }
     table
 }
 
-const fn heading(kind: Kind) -> &'static str {
+fn describe_for_client(kind: clients::Kind, share: clients::Share) -> Option<String> {
+    let name = match kind {
+        clients::Kind::Secrets => "client secret",
+        clients::Kind::FederatedCredentials => "federated credential",
+        clients::Kind::Sessions => "session",
+    };
+    match share {
+        clients::Share::Keep => None,
+        clients::Share::All => Some(format!("{name}s")),
+        clients::Share::Named => Some(format!("that {name}")),
+        clients::Share::Via => Some(format!("{name}s from client credentials grants with it")),
+    }
+}
+
+const fn name(kind: Kind) -> &'static str {
     match kind {
-        Kind::Password => "Password",
-        Kind::Sessions => "Sessions and tokens",
-        Kind::Devices => "Remembered browsers",
-        Kind::Links => "Email links and codes",
-        Kind::UndoLinks => "Undo links",
+        Kind::Password => "password",
+        Kind::Sessions => "sessions",
+        Kind::Devices => "remembered devices",
+        Kind::Links => "email links",
+        Kind::UndoLinks => "undo links",
         Kind::Factors => "MFA factors",
-        Kind::AppPasswords => "App passwords",
-        Kind::Identities => "Identities",
-        Kind::Consents => "Consents",
+        Kind::AppPasswords => "app passwords",
+        Kind::Identities => "identities",
+        Kind::Consents => "consents",
         Kind::SshKeys => "SSH keys",
     }
 }
@@ -119,18 +128,18 @@ const fn event(cause: Cause) -> &'static str {
     }
 }
 
-fn cell(kind: Kind, share: Share) -> &'static str {
-    match share {
-        Share::Keep => "",
-        Share::All => "all",
-        Share::Others => "all others",
-        Share::Weak if kind == Kind::Factors => "recovery codes",
-        Share::Weak => "created without MFA",
-        Share::Via => "from that provider",
-        Share::Own => "connected by the user",
-        Share::Recent if kind == Kind::Identities => "connected since",
-        Share::Recent => "added since",
-        Share::Leavable => "all but older exclusive ones",
-        Share::Migrated => "the migrated copy",
-    }
+fn describe(kind: Kind, share: Share) -> Option<String> {
+    let name = name(kind);
+    Some(match share {
+        Share::Keep => return None,
+        Share::All => name.to_owned(),
+        Share::Others => format!("other {name}"),
+        Share::Weak if kind == Kind::Factors => "recovery codes".to_owned(),
+        Share::Weak => format!("{name} created without MFA"),
+        Share::Via => format!("{name} from that provider"),
+        Share::Own => format!("{name} that the user connected"),
+        Share::Recent => format!("{name} added since"),
+        Share::Leavable => format!("{name} (except older ones with enforced SSO)"),
+        Share::Migrated => format!("migrated {name}"),
+    })
 }

@@ -34,7 +34,7 @@ use company::Company;
 use moves::{Channel, Move, history};
 use pipeline::{Job, Row};
 
-/// All that the properties excuse. Each is a row of "Exceptions" in the manual.
+/// All that the properties excuse. Each is an item of "Exceptions" in the manual.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Exception {
     PausedAppPassword,
@@ -47,22 +47,22 @@ enum Exception {
     Restore,
 }
 
-/// How each row of the manual begins. A row without an [`Exception`] is about something that the histories do not do.
+/// How each item of the manual begins. One without an [`Exception`] is about something that the histories do not do.
 const EXCEPTIONS: [(&str, Option<Exception>); 12] = [
     ("A paused app password works again", Some(Exception::PausedAppPassword)),
     ("An invitation or an administrator's link works again", Some(Exception::PausedLink)),
     ("A session from before MFA was required continues", Some(Exception::SessionOlderThanRequirement)),
     // The node checks the age of a password, not `apply`.
     ("An expired password works again", None),
-    ("An administrator who gives a user a role or a group in person", Some(Exception::GrantInPerson)),
+    ("A promotion by hand revokes nothing", Some(Exception::GrantInPerson)),
     ("Confirmed credentials stay", Some(Exception::Confirmed)),
     // The help desk acts in person, and in this release.
-    ("A credential whose author is unknown stays", None),
+    ("A credential stays if nobody knows who set it", None),
     ("Permissions of applications", Some(Exception::ApplicationPermission)),
     // A membership is no credential.
     ("A member stays in a group that is no longer mapped", None),
     // The intruder changes only the user.
-    ("A recovery does not revoke what the intruder has done as an administrator", None),
+    ("A recovery does not undo what the intruder did as an administrator", None),
     // The node checks the token and its key, not `apply`.
     ("A workload's token works until it expires", None),
     ("A restore brings back what its backup has", Some(Exception::Restore)),
@@ -183,7 +183,7 @@ fn effective_access_knows_every_writer() {
 fn the_exceptions_are_those_of_the_manual() {
     let page = include_str!("../../../../docs/reference/revocation.md");
     let section = page.split("\n## ").find(|section| section.starts_with("Exceptions")).unwrap();
-    let rows: Vec<_> = section.lines().filter_map(|line| line.strip_prefix("| ")).skip(1).collect();
+    let rows: Vec<_> = section.lines().filter_map(|line| line.strip_prefix("- ")).collect();
 
     assert_eq!(rows.len(), EXCEPTIONS.len(), "{rows:#?}");
     for (beginning, _) in EXCEPTIONS {

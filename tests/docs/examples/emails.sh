@@ -1,0 +1,5 @@
+# shellcheck shell=bash
+prepare() {
+  sign_in_cli
+  create_user amara
+}
