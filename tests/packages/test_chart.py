@@ -207,7 +207,7 @@ class Backups(unittest.TestCase):
 
     def test_mistakes_are_named(self):
         for values, message in [
-            ({"backup": {"target": "S3://acme"}}, "(?s)networkPolicy.egress.*caBundle.configMap"),
+            ({"backup": {"target": "S3://acme"}}, "networkPolicy.egress"),
             ({"backup": {"target": "acme/conclave"}}, "must be s3://"),
             ({"backup": {"existingSecret": "s3", "webIdentity": {"enabled": True}}}, "use one of them"),
             ({"settings": {"backup_s3_secret_access_key": "hunter2"}}, "is a secret"),

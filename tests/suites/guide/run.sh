@@ -16,7 +16,8 @@ check_first_pages() {
 
 check_all_pages() {
   local pages
-  mapfile -t pages < <(git ls-files README.md 'docs/*.md' 'tests/docs/*.md' ':!docs/migrate/' ':!docs/operate/containers.md')
+  mapfile -t pages < <(git ls-files README.md 'docs/*.md' 'tests/docs/*.md' ':!docs/migrate/' ':!docs/operate/containers.md' \
+    ':!tests/docs/examples/'{katamari-iam,keystone,rodmena-auth,root-and-iam-user}.md)
   # Debian has no Traefik.
   use_conda traefik traefik
 

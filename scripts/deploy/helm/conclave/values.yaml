@@ -55,7 +55,7 @@ pods: []
 # - {zone: eu-west-1b}
 # - {zone: eu-west-1c, leaderPriority: 0}
 
-# Continuous backups. A bucket requires networkPolicy.egress and, unless its endpoint is http, caBundle.
+# Continuous backups. A bucket requires networkPolicy.egress.
 backup:
   # s3://BUCKET/PREFIX, or the path of a ReadWriteMany volume in extraVolumeMounts.
   target: ""
@@ -91,7 +91,7 @@ serviceAccount:
   # Such as eks.amazonaws.com/role-arn, with which EKS mounts a web identity token itself.
   annotations: {}
 
-# The image has no CA certificates. Backups, SMTP, webhooks and identity providers need them.
+# Replaces the image's public CA certificates, for example with a bundle that also has your private CA.
 caBundle:
   configMap: ""
   key: ca-certificates.crt

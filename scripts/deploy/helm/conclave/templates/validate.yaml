@@ -29,10 +29,6 @@
   {{- if and .Values.networkPolicy.enabled (not .Values.networkPolicy.egress) }}
     {{- $errors = append $errors "networkPolicy.egress must allow the endpoint of backup.target, or no backup is stored" }}
   {{- end }}
-  {{- $isPlain := or (hasPrefix "http://" $target) (hasPrefix "http://" ($backup.endpoint | default "" | trim | lower)) }}
-  {{- if not (or $isPlain .Values.caBundle.configMap .Values.extraVolumeMounts) }}
-    {{- $errors = append $errors "caBundle.configMap is required for backup.target: the image has no CA certificates" }}
-  {{- end }}
 {{- else if and $target (not (and (hasPrefix "/" $target) .Values.extraVolumeMounts)) }}
   {{- $errors = append $errors "backup.target must be s3://BUCKET/PREFIX, or the path of a shared volume in extraVolumeMounts" }}
 {{- end }}
