@@ -1,4 +1,7 @@
-"""Continuous backup to MinIO: its lag, its cost for writes and memory, and the time of a restore."""
+"""Continuous backup to MinIO: its lag, its cost for writes and memory, and the time of a restore.
+
+For the restore, each change after the full backup creates one user.
+"""
 
 import json
 import math

@@ -1,4 +1,8 @@
-"""Whether a request grows with the company, and whether one account stalls another."""
+"""Whether a request grows with the company, and whether one account stalls another.
+
+One node has a small and a large account. All their users have one role, and are in one group and in teams of 20.
+Times are medians of up to nine requests on one connection.
+"""
 
 import os
 import re

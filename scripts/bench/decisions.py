@@ -1,4 +1,8 @@
-"""AuthZEN evaluations against OPA's server, through ancestors and among many bindings; first pages of searches."""
+"""AuthZEN evaluations against OPA's server, through ancestors and among many bindings; first pages of searches.
+
+wrk sends 10,000 seeded requests in turn. Before it is measured, every server must give the expected decision for 300
+of them. OPA is one process, and its policy only looks up keys.
+"""
 
 import itertools
 import json

@@ -1,4 +1,8 @@
-"""A large node starts again, and a second node joins it under load."""
+"""A large node starts again, and a second node joins it under load.
+
+During the join, another account sends the first node the mixed load, with one write in 37 requests. The users have
+just been created, so the new node gets a snapshot and then a long log.
+"""
 
 import json
 import os

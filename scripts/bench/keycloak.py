@@ -1,4 +1,7 @@
-"""One node against one node of Keycloak: tokens, introspection, userinfo, browser sign-ins, memory and start."""
+"""One node against one node of Keycloak: tokens, introspection, userinfo, browser sign-ins, memory and start.
+
+The million users of the last restart have an email address and a password, and no groups or roles.
+"""
 
 import html
 import json

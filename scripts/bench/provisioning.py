@@ -1,6 +1,9 @@
 """How soon an application learns that a user is disabled: when nothing else is sent, and during a first sync.
 
 Also what a rate limit adds to that delay, and to the requests of a first sync.
+
+Each disabled user is a random one whom the application already has. The idle application has 200 of the account's
+users, and the first sync sends all users and their group.
 """
 
 import math

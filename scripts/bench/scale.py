@@ -1,4 +1,7 @@
-"""The largest clusters that the manual promises, each beside a small one of the same shape, under the mixed load."""
+"""The largest clusters that the manual promises, each beside a small one of the same shape, under the mixed load.
+
+The load has one write in 37 requests, and cheap password hashes.
+"""
 
 import math
 import os

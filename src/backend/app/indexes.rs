@@ -2,6 +2,9 @@
 //!
 //! An account's index is built by the first read that needs it, brought up to date by each further one
 //! ([`crate::domain::summaries`]), and dropped when it is no longer used. Use them only within a scan ([`super::scans`]).
+//!
+//! By calculation, each user takes 2 bytes in the positions and 5 in the ages. In the names, a user takes 35 bytes and
+//! the length of the username, email address and name.
 
 mod ages;
 mod names;

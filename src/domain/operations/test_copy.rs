@@ -2,6 +2,10 @@
 //!
 //! The marker is a row, so nodes that join and backups of the copy have it too. It is written before the first start, and no command
 //! reads or deletes it. That is why it needs no feature level.
+//!
+//! A copy gets new issuers and keys, ignores `jwt_secret`, and neither writes nor deletes in `backup_folder` and
+//! `backup_target`. Two things can still reach production: a node that joins the copy exports traces until it has
+//! caught up, and `conclave backup check` writes its probe into the target while the copy's node does not respond.
 
 use crate::authority::Caller;
 use crate::key::{self, NewSigningKey};

@@ -9,6 +9,10 @@
 //!
 //! If a step fails, [`RestoreCommand::Replace`] halts the restore and begins another one. The account stays unavailable, and the
 //! new restore merges its backup into the half-merged rows, from the first table on.
+//!
+//! Until the last step, the key file of every node must keep the backup's keys, and reloads of that file are rejected.
+//! Webhooks, logout tokens and scheduled deletions of the account wait. If it is `default`, operators cannot use the
+//! console, but commands on a node still work.
 
 use std::ops::ControlFlow;
 

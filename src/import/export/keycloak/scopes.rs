@@ -1,4 +1,7 @@
 //! Client scopes and scope mappings. Here each client has its own scopes, but in Keycloak they belong to the realm.
+//!
+//! So a scope is left out and marked if an earlier client defines it differently. Built-in scopes, such as `phone`, get
+//! Keycloak's default mappers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
