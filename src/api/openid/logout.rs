@@ -1,4 +1,9 @@
 //! Signing out (OpenID Connect RP-Initiated Logout).
+//!
+//! A valid `id_token_hint`, expired or not, ends the session in its `sid` without a cookie. If the browser has another
+//! session, that ends too if it is the same user's and the hinted one had already ended. Otherwise the user must
+//! confirm. A `POST` with `refresh_token` and the client's credentials also ends the session of that token, even with
+//! `offline_access`.
 
 use serde::Deserialize;
 use warp::http::StatusCode;

@@ -2,6 +2,9 @@
 //!
 //! A node computes a list only on request, and at most once in `MAX_AGE`, however many verifiers poll it. It does so
 //! after a linearizable read, and concurrent requests wait for that result.
+//!
+//! A computation costs a look-up for each session in the list. A list is public, and indexes are consecutive, so two
+//! tokens reveal how many sessions began between them.
 
 use std::sync::Arc;
 use std::time::Duration;
