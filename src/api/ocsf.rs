@@ -1,4 +1,7 @@
 //! Writes audit records as events of the Open Cybersecurity Schema Framework (OCSF). `docs/reference/ocsf.md` has the mapping.
+//!
+//! The severity is `Informational`, `Low` for a failure, `Medium` for a `gap` or `reset`, and `High` for a finding, a
+//! restore or a recovery.
 
 mod classes;
 mod objects;

@@ -3,6 +3,8 @@
 //! # Why not warp's filter
 //! It moves the socket to a task of its own, with a read buffer of 128 KiB. Here the task of the connection continues, so the
 //! socket still counts against the limits, keeps its write timeout, and is waited for when the server stops.
+//!
+//! A client may send only pings. A message closes the connection with the code 1003.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;

@@ -9,6 +9,9 @@
 //! A `kind::Kind` turns a listed object into the actions that the API would send, and the `planner` runs them on a draft. The
 //! plan is the difference between the export of the account and that of the draft. So validation, defaults and normalization are
 //! the API's own, and a plan cannot promise what the command does not do.
+//!
+//! A plan's digest covers which secrets change, but not their values. If nothing is left to change, as in a job that
+//! runs again, any digest passes.
 
 mod access_warnings;
 mod adoption;

@@ -1,4 +1,7 @@
 //! Registered resources of applications, with their parents and attributes.
+//!
+//! Deleting a resource with `delete_bindings` requires the right to remove each bound role. With more than 500 bindings
+//! it requires `iam:roles:assign`, and under `strict_delegation` managing all roles and groups.
 
 use std::collections::BTreeSet;
 

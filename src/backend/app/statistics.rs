@@ -3,6 +3,11 @@
 //! # Why the results are not stored
 //! Every node has the log, for as long as the account wants. Records never change, so a node keeps its results in memory and
 //! later counts only new records. A long log takes a while; in the meantime, pages show how far the node has counted.
+//!
+//! # What counts
+//! A sign-in is a successful authentication, also with an API key. Opening another application by SSO counts only for
+//! that application. A user is active who has signed in, opened an application or refreshed a session. MFA includes
+//! passkeys and remembered devices, but not MFA at an identity provider.
 
 #[cfg(test)]
 mod tests;

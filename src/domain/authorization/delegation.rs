@@ -4,6 +4,11 @@
 //!
 //! # Why this is a field of a role, not a permission
 //! A new `iam:` permission would go to every holder of `iam:*`.
+//!
+//! # Groups under strict delegation
+//! Adding a member requires being in the group or managing it. Removing one, or deleting the group, requires being able
+//! to assign its roles. Renaming a group and writing a user's attributes require managing everything. Only a holder of
+//! `*` can disable the setting.
 
 mod managers;
 mod template;

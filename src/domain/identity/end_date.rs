@@ -7,6 +7,10 @@
 //!
 //! # Why an expiry leaves a row
 //! A restore would otherwise bring back for good what an older backup has without a date.
+//!
+//! # People who sign in through a provider
+//! Their date is also kept for their subject, so that a new user gets it too. A person who returns with another subject
+//! is not recognized. Neither is one whose provider was deleted and created again.
 
 mod asserted;
 mod command;

@@ -1,6 +1,10 @@
 //! Decides whether a configuration may give a right to a group that it only names.
 //!
 //! Anybody who may create or rename groups could take that name, join the group, and wait for the next apply.
+//!
+//! A group must be adopted again after somebody without `*` has renamed it. An adoption by a caller that does not
+//! manage all roles and groups counts only for that caller, and one by a caller without `*` does not count for callers
+//! with it.
 
 use super::entry::Item;
 use super::kind::{Kind, Scope, adoption_needed};

@@ -3,6 +3,10 @@
 //! # Why names are not always repeated
 //! Anyone can have emails sent to any address. So an email contains a text that its requester has chosen only if the text cannot
 //! look like an address to open.
+//!
+//! # Which language
+//! The first that is set: that of the invitation or the API request, the user's, that of the hosted page on which the
+//! email was requested, the account's default, and English.
 
 use conclave_cluster::state::View;
 

@@ -6,6 +6,10 @@
 //! # Why a ring
 //! Each failure moves its network to the next slot of a ring, and evicts the network that is still there. So the rows are bounded, and
 //! only [`SLOTS`] failures between two attempts of an attacker hide them. A flood could fill a table that keeps the highest counts.
+//!
+//! # What it misses
+//! Only the last 64 logins of a network are compared, so an attack from inside a busy office raises an alert after 33
+//! users. An attacker with as many valid logins as victims raises none.
 
 use core::net::IpAddr;
 

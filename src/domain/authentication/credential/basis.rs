@@ -2,6 +2,9 @@
 //!
 //! A session, an app password and a bound password each have a state of their own, such as an expiry. All else that they depend on
 //! is here. Where one of them is exempt from a rule, an arm says so.
+//!
+//! When a provider's `trust_mfa` is turned off, the sessions and app passwords that relied on it count as `aal1` from
+//! then on.
 
 use crate::access_policy::Authenticated;
 use crate::access_policy::sessions::{self as policy_sessions, Addresses};

@@ -2,6 +2,9 @@
 //!
 //! They are no [machine credentials](super::machine): they do not sign in as the client's service account, so only more
 //! `api_access.user` reviews them.
+//!
+//! The device flow is not reviewed. It gives whoever enabled it no more than `conclave-cli` gives anybody: the user
+//! must type the code and approve it.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,6 +2,10 @@
 //!
 //! # Why they are not searched in the audit trails
 //! Denials are in the trail of checks, which keeps a number of records. In a busy account, that is a few seconds.
+//!
+//! # What is not recorded
+//! Passkeys and provider responses that fail verification, failed refreshes of tokens from `/v1` and the compatible
+//! APIs, and LDAP searches that do not find the user.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,10 @@
 //! Decides whether policies withhold the administrative rights of a request. Reads and `apply` both ask here.
 //!
 //! The request then has the rights of a user without roles: its session goes on, and its user may still change their own data.
+//!
+//! Running imports, open invitations, provisioning and webhooks are not restricted: a policy applies only to the
+//! request that starts them. Operators are subject to the policies of the account `default`, and not to those of the
+//! tenant that they administer.
 
 use core::net::IpAddr;
 

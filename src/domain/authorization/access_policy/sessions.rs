@@ -2,6 +2,15 @@
 //!
 //! # Why the end is stored
 //! No command runs when a session gets too old, so no review sees that. A looser policy or a new exemption would revive it.
+//!
+//! # Which address counts
+//! A sign-in counts with the browser's address, which becomes the session's. The refresh of a public client counts with
+//! the request's address. That of a confidential client, introspection and token exchange count with the session's. The
+//! device flow checks both the browser and the device.
+//!
+//! # The end of a maximum age
+//! Tokens and cookies expire at that moment, but no logout token is sent. SSO asks for the new sign-in one minute
+//! early.
 
 use core::net::IpAddr;
 

@@ -1,4 +1,7 @@
 //! Approves, denies and cancels requests.
+//!
+//! An approval never shortens a membership: if the user is a member for longer already, it grants nothing. If the
+//! maximum duration was lowered since the request, the approval is for at most the new one.
 
 use super::approver::{self, RequestMatter};
 use super::store::{self, OpenIndex};

@@ -1,4 +1,7 @@
 //! The field `requests` of a group: who may request it, for how long, and whether somebody must approve.
+//!
+//! Turning approval on ends a group's activations, and turning it off cancels its pending requests. Removing the
+//! settings, or deleting the last eligible group, does both. Approved memberships run to their end.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,8 @@
 //! Plans the next steps of a review. It may read all items, so it runs outside the log.
+//!
+//! A review that is shorter than 3 days has no reminder. At the due date, undecided members are removed only if the
+//! review's creator may still remove them. An approved extension decides no item, so that member is removed too unless
+//! a reviewer keeps them.
 
 use super::survey::Survey;
 use super::{

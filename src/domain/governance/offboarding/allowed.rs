@@ -2,6 +2,10 @@
 //!
 //! # Why lost groups and roles count
 //! Directories and administrators often remove them first, and disable the user afterwards.
+//!
+//! # Which losses do not count
+//! Only a direct group or role that was removed in the last 7 days counts. Access that was lost earlier through a
+//! changed rule or nesting, a deleted group, or a large group that was emptied at once does not.
 
 use std::collections::{BTreeMap, BTreeSet};
 

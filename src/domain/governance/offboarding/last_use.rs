@@ -1,5 +1,7 @@
 //! When a user last signed in to an application, or it refreshed their tokens. Only the first use of each day (UTC) writes, so
 //! only the date is exact.
+//!
+//! Binds with an app password, and tokens that other applications get for an API, do not count as a use.
 
 use super::{assumed, uses};
 use crate::openid::client::{self, ClientId};

@@ -1,4 +1,7 @@
 //! Follows the queue of logout tokens: which are on their way for a user, and how the applications have responded.
+//!
+//! SAML single logout never ends an item. A sign-in from before the application had back-channel logout can add a
+//! manual item, because no logout token names that session.
 
 use std::collections::BTreeSet;
 
