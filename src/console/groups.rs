@@ -5,6 +5,7 @@
 
 mod direct_grants;
 mod form;
+mod managers;
 pub(super) mod member;
 mod related;
 mod requests;
@@ -36,6 +37,7 @@ use crate::domain::{
     Action, GroupId, MAX_TRANSACTION, Principal, RoleName, Stored, directory, end_date, membership,
 };
 use crate::http::problem::Problem;
+use managers::ManagersPanel;
 use member::{Membership, StartPage};
 use related::Nesting;
 pub(super) use related::{GroupLink, links};
@@ -57,6 +59,8 @@ pub(super) fn routes() -> Vec<Route> {
         page!(POST "/console/{account}/groups/{group}/restore-role", by_handler => restore_role),
         page!(GET "/console/{account}/groups/{group}/requests", permission::WRITE_GROUPS => requests::show_form),
         page!(POST "/console/{account}/groups/{group}/requests", permission::WRITE_GROUPS => requests::save),
+        page!(GET "/console/{account}/groups/{group}/managers", permission::WRITE_ROLES => managers::show_form),
+        page!(POST "/console/{account}/groups/{group}/managers", permission::WRITE_ROLES => managers::save),
         page!(GET "/console/{account}/new-group", permission::WRITE_GROUPS => form::new_form),
         page!(POST "/console/{account}/new-group", permission::WRITE_GROUPS => form::create),
         page!(GET "/console/{account}/groups/{group}/edit", permission::WRITE_GROUPS => form::edit_form),
@@ -101,6 +105,7 @@ struct GroupPage {
     roles: Option<Assignments>,
     applications: Option<AssignedApplications>,
     policies: Option<PolicyPanel>,
+    managers: Option<ManagersPanel>,
     requests: Option<RequestsPanel>,
     /// Whether an identity provider maps one of its groups to this one.
     is_mapped: bool,
@@ -231,6 +236,7 @@ async fn show_group(page: &Page<'_>, invalid: Option<InvalidInput>) -> Answer {
         roles,
         applications: AssignedApplications::of_group(page, group.id)?,
         policies: PolicyPanel::of_group(page, group.id)?,
+        managers: ManagersPanel::of(page, group.id)?,
         requests: RequestsPanel::of(page, group.id)?,
         has_ldap_name: LdapNames::of_all(page.view, page.account).has_own_name(&group)?,
         may_assign: page.holds(permission::ASSIGN_ROLES)?,

@@ -38,6 +38,37 @@ async fn follow(world: &World, account: &Account, login: &str, link: &str) -> (V
 }
 
 #[tokio::test]
+async fn managers_are_chosen_on_the_group_and_get_nothing_more() {
+    let world = World::new();
+    let account = world.account().await;
+    let group = account.send(&world, 0, "POST", "/groups", json!({"name": "AWS"})).await.is(201).text("id");
+    let (lena, omar) = (account.user(&world, "lena", &[]).await, account.user(&world, "omar", &[]).await);
+    let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
+    let (form, role) = (format!("/groups/{group}/managers"), format!("/roles/managers-{group}"));
+    let may_add = async |token: &str| {
+        world
+            .put(1, account.at(&format!("/groups/{group}/members/users/{}", account.root)))
+            .by(token)
+            .await
+            .status
+            == 200
+    };
+
+    ada.post(&form, &[("managers", "nobody")]).await.answers(422, "nobody");
+    let question = ada.post(&form, &[("managers", "lena")]).await.says("Change the managers of");
+    question.form("/managers").submit(&mut ada).await.says("The managers were saved");
+    ada.get(&form).await.says(&lena.id);
+    assert!(may_add(&account.member(&world, "lena").await.token).await);
+
+    let question = ada.post(&form, &[("shown", &lena.id), ("managers", "omar")]).await;
+    question.form("/managers").submit(&mut ada).await.says("The managers were saved");
+    assert!(!may_add(&account.member(&world, "lena").await.token).await);
+
+    account.send(&world, 0, "PATCH", &role, json!({"permissions": ["aws:deploy"]})).await.is(200);
+    ada.post(&form, &[("shown", &omar.id), ("managers", "lena")]).await.answers(400, "does not only manage");
+}
+
+#[tokio::test]
 async fn a_denied_user_asks_and_a_team_lead_approves_for_less_time() {
     let world = World::new();
     let account = world.account().await;
