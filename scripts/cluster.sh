@@ -97,7 +97,7 @@ is_ready() { curl -fs -o /dev/null --max-time 6 "$(url "$1")/ready"; }
 members() {
   local node
   for node in "${nodes[@]}"; do
-    if is_running "$node" && docker exec "$(container "$node")" /conclave node members "$@" 2> /dev/null; then return; fi
+    if is_running "$node" && docker exec "$(container "$node")" /conclave members "$@" 2> /dev/null; then return; fi
   done
   return 1
 }
@@ -115,7 +115,7 @@ await() {
       sleep 0.2
     done
   done
-  until [ "${1:-}" != all-vote ] || [ "$(voters)" = "${#nodes[@]}" ]; do
+  until [ "${1:-}" != all-vote ] || [ "$(voters)" -eq "${#nodes[@]}" ]; do
     [ "$(voters)" -le "${#nodes[@]}" ] || report_lost_node
     [ "$SECONDS" -lt "$end" ] || die "$(voters) nodes are voters after $patience s, and not ${#nodes[@]}"
     sleep 0.2

@@ -184,10 +184,9 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
         }
         BackupCommand::Restore(args) if is_standard_stream(&args.source) => {
             let spool = Spool::read_stdin(&config)?;
-            let args = RestoreArgs { source: spool.path(), ..args };
-            Box::pin(restore_file(config, args)).await.map_err(|error| spool.explain(error))
+            Box::pin(restore_file(config, spool.path(), args)).await.map_err(|error| spool.explain(error))
         }
-        BackupCommand::Restore(args) => Box::pin(restore_file(config, args)).await,
+        BackupCommand::Restore(args) => Box::pin(restore_file(config, args.source.clone(), args)).await,
         BackupCommand::List { location, json, .. } => {
             if location.as_deref().map_or(config.backup_target.is_some(), target::may_have_histories) {
                 Box::pin(target::list(&config, location.as_deref(), json)).await?;
@@ -204,13 +203,13 @@ pub(super) async fn run(config: Config, command: BackupCommand) -> Result<(), Fa
     }
 }
 
-async fn restore_file(config: Config, args: RestoreArgs) -> Result<(), Failure> {
-    let RestoreArgs { source: file, point, account, keep_api_keys, options, copy, json, .. } = args;
+async fn restore_file(config: Config, file: PathBuf, args: RestoreArgs) -> Result<(), Failure> {
+    let RestoreArgs { source, point, account, keep_api_keys, options, copy, json, .. } = args;
     if point.is_any_set() {
         return Err(not_a_target(&file, "--to, --history and --accept-loss"));
     }
     if let Some(account) = account {
-        return account::restore(&config, &file, &account, &options, keep_api_keys, json).await;
+        return account::restore(&config, (&file, &source), &account, &options, keep_api_keys, json).await;
     }
     if options.is_any_set() {
         return Err(not_a_target(&file, "--dry-run and --keep-disabled without --account"));

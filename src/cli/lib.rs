@@ -487,11 +487,13 @@ const NODE_SETTINGS: [&str; 5] = ["config", "data_dir", "http_listen", "key_file
 fn load_of_running(place: &PlaceArgs) -> Result<Config, ConfigError> {
     let has_arguments = place.config.is_some() || place.data_dir.is_some() || place.data.is_some();
     if let Some(node) = container::find_running_node().filter(|_| !has_arguments) {
-        return if node.stop_with_stdin || node.with_dev {
-            Config::load(Flags::default(), node.place.config.as_deref(), Vec::new())
-        } else {
-            load(&node.place, node.flags())
-        };
+        let own_file = config::file_of_environment()?;
+        if own_file.is_none() && (node.stop_with_stdin || node.with_dev) {
+            return Config::load(Flags::default(), node.place.config.as_deref(), Vec::new());
+        }
+        if own_file.is_none() || node.place.config.is_none() {
+            return load(&node.place, node.flags());
+        }
     }
 
     let config = load(place, place.flags())?;

@@ -13,7 +13,9 @@ const EXCERPT_WORDS: usize = 30;
 const WORDS_BEFORE_MATCH: usize = 8;
 
 /// What people type, and the manual's term for it.
-const SYNONYMS: [(&str, &str); 16] = [
+const SYNONYMS: [(&str, &str); 18] = [
+    ("oidc login", "web applications"),
+    ("check permission", "authorization"),
     ("2fa", "mfa"),
     ("two-factor", "mfa"),
     ("two factor", "mfa"),
@@ -83,14 +85,15 @@ impl Entry {
         words.iter().all(|word| self.lowercase_title.contains(word) || self.lowercase_text.contains(word))
     }
 
-    /// Words in the title count most, then pages about tasks, then the exact phrase.
-    fn rank(&self, words: &[&str]) -> (usize, bool, bool) {
+    /// Words in the title count most, then pages about tasks, then pages that are named after them, then the exact phrase.
+    fn rank(&self, words: &[&str]) -> (usize, bool, bool, bool) {
         let in_title = words.iter().filter(|word| self.lowercase_title.contains(*word)).count();
         let is_task = !["reference/", "internals/", "connect/recipes/"]
             .iter()
             .any(|chapter| self.page.starts_with(chapter));
         let has_phrase = in_title == words.len() || self.lowercase_text.contains(&words.join(" "));
-        (in_title, is_task, has_phrase)
+        let is_topic = words.iter().any(|word| self.page.contains(word));
+        (in_title, is_task, is_topic, has_phrase)
     }
 }
 
@@ -134,6 +137,8 @@ mod tests {
             ("2FA", "administer/mfa"),
             ("sign up", "administer/users"),
             ("k8s", "operate/kubernetes"),
+            ("OIDC login", "connect/web"),
+            ("user attributes", "administer/users"),
         ] {
             let hits = search(query);
             let first = &hits.first().unwrap().url;

@@ -554,6 +554,8 @@ async fn check_manual(node: &Alone) {
 
 async fn pages(node: &Alone) {
     check_manual(node).await;
+    let moved = node.get("/docs/manual/guides/b2b.md").await;
+    assert_eq!(moved.header("location"), Some("/docs/manual/administer/b2b"));
 
     for path in ["/docs", "/redoc"] {
         let entrance = node.get(path).await;

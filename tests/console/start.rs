@@ -220,7 +220,8 @@ async fn help_leads_to_the_manual() {
 
     ada.get("/users").await.says("href=\"/docs/manual/administer/users\"");
     ada.get("/settings?tab=mfa").await.says("href=\"/docs/manual/administer/mfa\"");
-    for (kind, topic) in [("saml", "saml-providers"), ("ldap", "ldap-source"), ("oidc", "identity-providers")]
+    for (kind, topic) in
+        [("saml", "identity-providers"), ("ldap", "ldap-source"), ("oidc", "identity-providers")]
     {
         let url = format!("/docs/manual/administer/{topic}");
         ada.get(&format!("/new-identity-provider?type={kind}")).await.says(&url);

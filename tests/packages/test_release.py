@@ -127,7 +127,7 @@ class Release(unittest.TestCase):
         self.wait_for_voters(5)
 
     def scale_down(self):
-        with self.assertRaisesRegex(CommandError, "conclave remove"):
+        with self.assertRaisesRegex(CommandError, "conclave node remove"):
             self.upgrade(replicas=3)
         for line in self.pods.conclave(0, "members").splitlines():
             if "sso-conclave-3." in line or "sso-conclave-4." in line:

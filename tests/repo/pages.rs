@@ -109,7 +109,8 @@ fn pages_named_in_code_exist() {
     let (mut named, mut wrong) = (0, Vec::new());
     let code =
         ["src", "cluster", "scripts", "tests/suites", ".ci", "Cargo.toml", "docker-compose.cluster.yml"];
-    for file in files(&code) {
+    // This list names the pages of earlier releases.
+    for file in files(&code).into_iter().filter(|file| !file.ends_with("programs/differences.toml")) {
         let text = fs::read_to_string(&file).unwrap_or_default();
         for word in
             text.split(|c: char| !(c.is_ascii_lowercase() || c.is_ascii_digit() || "/-_.#".contains(c)))

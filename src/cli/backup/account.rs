@@ -70,9 +70,10 @@ const SHOWN: usize = 20;
 pub(super) const DELETES_NEWER: &str = "Going back deletes all users, service accounts, groups, roles, applications and API keys created after that point.";
 pub(super) const DRY_RUN: &str = "\nThis was a dry run: nothing has changed.\n";
 
+/// `name` is what the user calls the file.
 pub(super) async fn restore(
     config: &Config,
-    file: &Path,
+    (file, name): (&Path, &Path),
     account: &str,
     args: &AccountArgs,
     keep_api_keys: bool,
@@ -90,7 +91,7 @@ pub(super) async fn restore(
     if json {
         say(response.trim_end());
     } else {
-        say(describe(&serde_json::from_str(&response)?, file, args.dry_run, keep_api_keys).trim_end());
+        say(describe(&serde_json::from_str(&response)?, name, args.dry_run, keep_api_keys).trim_end());
     }
     Ok(())
 }

@@ -162,7 +162,7 @@ impl Folder {
             let join = if node == 1 { Vec::new() } else { others.map(Value::String).collect() };
             let mut table = Table::from_iter([
                 ("data_dir".to_owned(), Value::String(self.data(node).display().to_string())),
-                ("http_listen".to_owned(), Value::String(publish(own.http).to_string())),
+                ("http_listen".to_owned(), Value::String(publish(&self.path, own.http).to_string())),
                 ("peer_listen".to_owned(), Value::String(own.peers.to_string())),
                 ("key_file".to_owned(), Value::String(key_file.display().to_string())),
                 ("join".to_owned(), Value::Array(join)),

@@ -50,7 +50,7 @@ pub use sample::{FillSample, SAMPLE_ADMINISTRATOR};
 /// The default directory.
 pub const FOLDER: &str = "conclave-dev";
 /// The image's user may write only below `/var/lib/conclave`.
-const FOLDER_IN_IMAGE: &str = "/var/lib/conclave/dev";
+const FOLDER_IN_IMAGE: &str = "/var/lib/conclave/trial";
 
 /// What the operator asked for.
 #[derive(Clone, Debug, Args)]
@@ -220,6 +220,9 @@ async fn live(
         Some(application) => show(nodes.started(), folder, application, &mut greeting).await,
         None => None,
     };
+    if is_published(folder) {
+        greeting.push_str("\n  Whoever reaches this container can read all emails, and so take over any user.\n  Publish its ports only on 127.0.0.1, and do not use --network host.\n");
+    }
     greeting.push_str("\n  Ctrl-C stops all nodes; the data stays.\n\n");
     say(greeting.strip_suffix('\n').unwrap_or(&greeting));
     tokio::select! {
@@ -259,7 +262,7 @@ async fn show(
         let _ = writeln!(greeting, "    {setting:<15}{value}");
     }
     let port = first.port().checked_add(DEMO_ABOVE)?;
-    let Ok(listener) = tokio::net::TcpListener::bind(publish(loopback(port))).await else {
+    let Ok(listener) = tokio::net::TcpListener::bind(publish(folder, loopback(port))).await else {
         let _ = writeln!(greeting, "  Port {port} is in use: there is no demo application.");
         return None;
     };
@@ -385,9 +388,15 @@ fn loopback(port: u16) -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, port))
 }
 
-/// Where to listen for browsers. A published port does not reach a container's loopback.
-fn publish(address: SocketAddr) -> SocketAddr {
-    if container::is_image() { SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())) } else { address }
+/// A published port does not reach a container's loopback. A cluster in a directory that the user has named stays on loopback,
+/// because that container may have the host's network.
+fn is_published(folder: &Path) -> bool {
+    container::is_image() && folder == Path::new(FOLDER_IN_IMAGE)
+}
+
+/// Where to listen for browsers.
+fn publish(folder: &Path, address: SocketAddr) -> SocketAddr {
+    if is_published(folder) { SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())) } else { address }
 }
 
 /// Reports a port that is in use before anything is started.

@@ -25,7 +25,7 @@ pub(crate) enum KeyCommand {
         /// Note that tells the key from others.
         #[arg(long)]
         label: Option<String>,
-        /// Lifetime, such as 90d [default: the longest that the cluster allows].
+        /// Lifetime, such as 7d. The default, and the most that a key gets, is a setting of the nodes.
         #[arg(long, value_name = "DURATION", value_parser = parse_seconds)]
         expires: Option<u64>,
     },

@@ -38,6 +38,12 @@ impl SetArgs {
         self.set.is_empty()
     }
 
+    /// Whether this field, or a part of it, gets another value than `null`.
+    pub(super) fn fills(&self, field: &str) -> bool {
+        let mut pairs = self.set.iter().filter_map(|pair| pair.split_once('='));
+        pairs.any(|(path, value)| path.trim().split('.').next() == Some(field) && value != "null")
+    }
+
     /// The objects of which only a part is set, such as `lockout` for `lockout.failures=5`.
     pub(super) fn objects(&self) -> impl Iterator<Item = &str> {
         self.set.iter().filter_map(|pair| Some(pair.split_once('=')?.0.split_once('.')?.0.trim()))

@@ -128,15 +128,11 @@ async fn sync(api: &mut Connection, id: &str, body: Value) -> Result<(), Failure
 
 impl Fields {
     fn finish(&self, body: Body, kind: &str) -> Result<Value, Failure> {
+        if self.set.fills(BIND_PASSWORD) {
+            return Err(BadInput("other users can see arguments: use --secret-stdin".to_owned()).into());
+        }
         if !self.secret_stdin {
-            let body = body.finish(&self.set)?;
-            if member(&body, BIND_PASSWORD).is_null() {
-                return Ok(body);
-            }
-            return Err(BadInput(
-                "other users can see arguments: pass the password with --secret-stdin".to_owned(),
-            )
-            .into());
+            return Ok(body.finish(&self.set)?);
         }
 
         let (field, secret) = match kind {

@@ -11,7 +11,7 @@ use crate::Failure;
 
 pub(super) const EXAMPLES: &str = "Examples:
   conclave service-account create billing --role auditor
-  conclave service-account create-key billing --expires 90d
+  conclave service-account create-key billing --expires 7d
   conclave service-account keys billing";
 
 #[derive(Debug, Subcommand)]

@@ -7,7 +7,7 @@ use super::connection::Connection;
 use super::fields::{Body, SetArgs};
 use super::objects::{Kind, ObjectCommand, report_fields};
 use super::print::{member, text};
-use crate::{Failure, secret_input};
+use crate::{BadInput, Failure, secret_input};
 
 pub(super) const EXAMPLES: &str = "Examples:
   conclave webhook create https://hr.example.com/hooks --event 'user.*'
@@ -97,6 +97,10 @@ pub(super) async fn run(api: &mut Connection, command: WebhookCommand) -> Result
 
 impl Fields {
     fn finish(&self, body: Body) -> Result<Value, Failure> {
+        if self.set.fills("header") {
+            return Err(BadInput("other users can see arguments: use --header".to_owned()).into());
+        }
+
         let value = self.header.as_ref().map(|_| secret_input::from_stdin("header's value")).transpose()?;
         let header = value.map(|value| json!({"name": self.header, "value": value.expose()}));
         Ok(body.list("types", &self.events).with("header", header).finish(&self.set)?)

@@ -88,7 +88,10 @@ async fn a_token_that_is_not_good_lets_nobody_in_and_changes_nothing() {
     assert_eq!(try_join(&crew, 1, &used).0, Some(0));
     let (code, text) = try_join(&crew, 2, &used);
     assert_eq!(code, Some(1), "{text}");
-    assert!(text.contains("was used by another node") && text.contains("conclave token create"), "{text}");
+    assert!(
+        text.contains("was used by another node") && text.contains("conclave node token create"),
+        "{text}"
+    );
     // The same machine again, with the token in a file as PowerShell writes it.
     let (file, text) = (crew.folder.path().join("token"), format!("\u{feff}{used}\r\n"));
     fs::write(&file, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>()).unwrap();

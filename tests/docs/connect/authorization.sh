@@ -2,7 +2,6 @@
 prepare() {
   sign_in_cli
   create_user amara
-  api POST roles '{"name": "record-reader", "permissions": ["record:read"]}'
 }
 
 # What the page says in prose.

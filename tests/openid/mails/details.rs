@@ -9,11 +9,17 @@ use super::{Post, address};
 async fn an_invitation_names_its_inviter_and_groups() {
     let post = Post::new();
     let account = Account::open(&post).await;
-    account.send(&post, 0, "PATCH", "/users/me", json!({"first_name": "Maya", "last_name": "Berg"})).await.is(200);
+    account
+        .send(&post, 0, "PATCH", "/users/me", json!({"first_name": "Maya", "last_name": "Berg"}))
+        .await
+        .is(200);
     account.send(&post, 0, "POST", "/groups", json!({"name": "Acme"})).await.is(201);
     let ann = address("ann");
 
-    account.send(&post, 0, "POST", "/invitations", json!({"emails": [ann], "groups": ["Acme"]})).await.is(201);
+    account
+        .send(&post, 0, "POST", "/invitations", json!({"emails": [ann], "groups": ["Acme"]}))
+        .await
+        .is(201);
 
     let text = post.letter(&ann, "Your invitation").await.text;
     assert!(text.contains("Invited by: Maya Berg") && text.contains("Group: Acme"), "{text}");
@@ -23,10 +29,14 @@ async fn an_invitation_names_its_inviter_and_groups() {
 async fn an_approver_reads_who_asks_why_and_for_how_long() {
     let post = Post::new();
     let account = Account::open(&post).await;
-    account.user(&post, "omar", &[]).await;
-    let token = account.sign_in(&post, 0, "omar", PASSWORD).await.is(200).text("access_token");
+    account.user(&post, "omar.haddad", &[]).await;
+    let token = account.sign_in(&post, 0, "omar.haddad", PASSWORD).await.is(200).text("access_token");
 
-    for (group, reason, is_shown) in [("Ops", "On call tonight", true), ("Sales", "See evil.example", false)] {
+    for (group, reason, is_shown) in [
+        ("Ops", "On call tonight", true),
+        ("Sales", "See evil.example", false),
+        ("Legal", "Call +1 800 555 0100", false),
+    ] {
         let terms = json!({"requests": {"eligible": "everyone", "max_duration_s": 7200}});
         account.send(&post, 0, "POST", "/groups", json!({"name": group})).await.is(201);
         account.send(&post, 0, "PATCH", &format!("/groups/{group}"), terms).await.is(200);
@@ -34,7 +44,7 @@ async fn an_approver_reads_who_asks_why_and_for_how_long() {
         post.post(0, account.at("/access-requests")).by(&token).json(&request).await.is(201);
 
         let text = post.letter(&account.email, group).await.text;
-        assert!(text.contains("Requested by: omar") && text.contains("Duration: 2 h"), "{text}");
+        assert!(text.contains("Requested by: omar haddad") && text.contains("Duration: 2 h"), "{text}");
         assert_eq!(text.contains(reason), is_shown, "{text}");
     }
 }

@@ -452,6 +452,7 @@ class Commands(unittest.TestCase):
         created = json.loads(shell.run(f"webhook create {URLS[0]}/nothing --event user.* --header X-Key --json", "hunter2"))
         hook = created["id"]
         self.assertEqual(created["header_name"].lower(), "x-key")
+        self.says(f"webhook update {hook} --set header.value=hunter2", "use --header", code=2)
         self.says(f"webhook test {hook}", "not delivered", code=1)
         shell.run(f"webhook update {hook} --event group.*,role.*")
         self.says("webhook list", "group.*, role.*")

@@ -18,7 +18,7 @@ clean_up() {
   docker rm -f "$name" || true
   [ ! -f compose.yml ] || compose down --volumes || true
   docker volume rm "$name" || true
-  docker image ls -q "$name" | sort -u | xargs -r docker image rm -f
+  docker image ls --format '{{.Repository}}:{{.Tag}}' "$name" | xargs -r docker image rm
 }
 trap 'clean_up > /dev/null 2>&1; down' EXIT
 "$here/scripts/image.sh" "$name"

@@ -8,13 +8,16 @@ use super::texts::{Texts, fill};
 use crate::domain::mail::invitation;
 use crate::domain::mail::outbox::{Content, Mail, Notice};
 use crate::domain::openid::client::{self, ClientId};
+use crate::domain::user::{self, User};
 use crate::domain::{
     AccountId, Lifetime, Principal, Read, Rejection, Timestamp, UserId, access_request, access_review, group,
-    hosted, user,
+    hosted, is_invisible,
 };
 
 /// A longer text, such as a reason, is only on the page that the email leads to.
 const MAX_CHARS: usize = 200;
+/// More could be a phone number to call.
+const MAX_DIGITS: usize = 6;
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 const DAY: u64 = 24 * HOUR;
@@ -27,7 +30,7 @@ pub(super) fn list(
     texts: &Texts,
 ) -> Result<Vec<(&'static str, String)>, Rejection> {
     let name_user = |id: UserId| -> Result<_, Rejection> {
-        Ok(user::find(rows, account, id)?.and_then(|row| person_name(&row.value)))
+        Ok(user::find(rows, account, id)?.map(|row| name_person(&row.value)))
     };
     let name_client = |id: &ClientId| -> Result<_, Rejection> {
         Ok(client::find(rows, account, id)?.map(|row| row.value.name.to_string()))
@@ -62,8 +65,23 @@ pub(super) fn list(
         found.push(("review.button", review.map(|review| review.settings.name.to_string())));
     }
 
-    let is_shown = |value: &String| (1..=MAX_CHARS).contains(&value.chars().count()) && !has_link(value);
-    Ok(found.into_iter().filter_map(|(key, value)| Some((texts.get(key), value.filter(is_shown)?))).collect())
+    Ok(found
+        .into_iter()
+        .filter_map(|(key, value)| Some((texts.get(key), value.filter(|value| is_safe(value))?)))
+        .collect())
+}
+
+/// A login such as `ann.lee` would look like a link, so it loses its punctuation.
+fn name_person(user: &User) -> String {
+    person_name(user).unwrap_or_else(|| user.login().replace(['.', '@'], " "))
+}
+
+fn is_safe(value: &str) -> bool {
+    let digits = value.chars().filter(|c| c.is_numeric()).count();
+    (1..=MAX_CHARS).contains(&value.chars().count())
+        && digits <= MAX_DIGITS
+        && !has_link(value)
+        && !value.contains(is_invisible)
 }
 
 /// One day is given in hours, so that no language needs a singular.

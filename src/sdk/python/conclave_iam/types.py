@@ -646,6 +646,10 @@ class Account(TypedDict):
     """The account ID: 12 digits, or `default`."""
     issuer: str
     """The `iss` claim of the account's tokens from `/v1`."""
+    oidc_issuer: NotRequired[str]
+    """The issuer of OpenID Connect, with which applications compare `iss`. It is missing until the cluster has a
+    URL.
+    """
     root: NotRequired[str]
     """The ID of the root user. The account `default` has none."""
     slug: NotRequired[str]
@@ -4813,6 +4817,10 @@ class OperatorNewAccount(TypedDict):
     """The root user's username."""
     password: str
     """The root user's password."""
+    safe_defaults: NotRequired[bool]
+    """Enables the protections that the account `default` has after the setup, such as `strict_delegation` and
+    `passkeys_enable_mfa`. Recommended. Default: `false`.
+    """
     slug: NotRequired[str | None]
     """A name that works in URLs in place of the account ID."""
 

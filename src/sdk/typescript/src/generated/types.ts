@@ -614,6 +614,11 @@ export interface Account {
   id: string;
   /** The `iss` claim of the account's tokens from `/v1`. */
   issuer: string;
+  /**
+   * The issuer of OpenID Connect, with which applications compare `iss`. It is missing until the cluster has a
+   * URL.
+   */
+  oidc_issuer?: string;
   /** The ID of the root user. The account `default` has none. */
   root?: string;
   /** The name that works in URLs in place of the ID, if an operator has set one. */
@@ -4788,6 +4793,11 @@ export interface OperatorNewAccount {
   name?: string | null;
   /** The root user's password. */
   password: string;
+  /**
+   * Enables the protections that the account `default` has after the setup, such as `strict_delegation` and
+   * `passkeys_enable_mfa`. Recommended. Default: `false`.
+   */
+  safe_defaults?: boolean;
   /** A name that works in URLs in place of the account ID. */
   slug?: string | null;
 }
