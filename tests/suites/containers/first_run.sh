@@ -9,7 +9,7 @@ route=()
 # command_with TEXT: the page's first `docker` command that contains TEXT.
 command_with() { grep '^docker ' "$page" | grep -F -m 1 -- "$1"; }
 
-print_compose_file() { sed -n '/^services:$/,/^```$/{/^```$/q;p}' "$page"; }
+print_compose_file() { sed -n '/^services:$/,/^  data:$/{p;/^  data:$/q}' "$page"; }
 
 browse() { curl -fsSL "${route[@]}" -b "$work/browser" -c "$work/browser" "$@"; }
 

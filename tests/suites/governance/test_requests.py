@@ -15,7 +15,7 @@ class Decisions(StagedTest):
     def test_managers_hear_of_a_request_and_the_requester_of_the_result(self):
         firm = self.firm
         request = request_access(firm.amara)
-        for text in self.expect_emails("has requested access to “Ops”", "lena", "omar"):
+        for text in self.expect_emails("request for access to “Ops”", "lena", "omar"):
             self.assertIn(f"/me/{self.root.id}/approvals/{request.partition('/')[2]}", text)
             self.assertNotIn(REASON, text)
 

@@ -293,8 +293,8 @@ test_a_private_ca_beside_the_public_ones() {
   [ "$(grep -c 'BEGIN CERTIFICATE' "$image/etc/ssl/certs/ca-certificates.crt")" -gt 100 ] || die "the image has no public CAs"
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bucket -addext subjectAltName=IP:127.0.0.1 \
     -addext basicConstraints=CA:FALSE -keyout "$work/bucket.key" -out "$work/ca.pem" 2> /dev/null
-  openssl s_server -accept 9443 -www -key "$work/bucket.key" -cert "$work/ca.pem" > "$work/bucket.log" 2>&1 &
-  echo $! > "$work/pid-2"
+  timeout 60 openssl s_server -accept 9443 -www -key "$work/bucket.key" -cert "$work/ca.pem" > "$work/bucket.log" 2>&1 &
+  local server=$!
   until_ok 10 grep -q ACCEPT "$work/bucket.log"
 
   local bucket=(--env CONCLAVE_BACKUP_S3_ENDPOINT=https://127.0.0.1:9443 --env CONCLAVE_BACKUP_S3_ACCESS_KEY_ID=id
@@ -303,6 +303,7 @@ test_a_private_ca_beside_the_public_ones() {
   says "$(conclave backup check s3://backups/a 2>&1 || true)" certificate
   create "${bucket[@]}" --volume ca.pem:/etc/ssl/certs/private.pem:ro
   lacks "$(conclave backup check s3://backups/a 2>&1 || true)" certificate
+  kill "$server"
 }
 
 build_image
