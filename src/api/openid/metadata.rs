@@ -1,6 +1,6 @@
 //! The metadata and the keys of an issuer, which applications read first.
 //!
-//! For `acct:mia@example.com`, a WebFinger client asks `example.com`, so that host must redirect the path to the
+//! For `acct:mia@example.com`, a `WebFinger` client asks `example.com`, so that host must redirect the path to the
 //! cluster.
 
 use std::time::Duration;
