@@ -205,6 +205,9 @@ async fn confirm(page: &Page<'_>, user: &str) -> Answer {
     let (selected, _) = split_off(page.call.form_text()?, "client");
     let clients: Result<Vec<_>, _> = selected.iter().map(|id| ClientId::parse(id)).collect();
     let clients = clients.map_err(|_| bad_id())?;
+    if clients.is_empty() {
+        return Err(Problem::bad_request("invalid_request", "Select the applications that are done."));
+    }
 
     let request = page.request()?;
     let mut is_changed = false;
@@ -214,12 +217,10 @@ async fn confirm(page: &Page<'_>, user: &str) -> Answer {
         is_changed |= done.reply != Reply::Changed(false);
     }
 
-    let message = if selected.is_empty() {
-        "Select the applications that are done."
-    } else if !is_changed {
-        "No changes were needed."
-    } else {
+    let message = if is_changed {
         "Marked as done. The audit log says who confirmed it."
+    } else {
+        "No changes were needed."
     };
     page.done(&path_of(page, user), message, None)
 }

@@ -64,7 +64,7 @@ async fn managers_are_chosen_on_the_group_and_get_nothing_more() {
     question.form("/managers").submit(&mut ada).await.says("The managers were saved");
     assert!(!may_add(&account.member(&world, "lena").await.token).await);
 
-    account.send(&world, 0, "PATCH", &role, json!({"permissions": ["aws:deploy"]})).await.is(200);
+    account.send(&world, 0, "PATCH", &role, json!({"add_permissions": ["aws:deploy"]})).await.is(200);
     ada.post(&form, &[("shown", &omar.id), ("managers", "lena")]).await.answers(400, "does not only manage");
 }
 

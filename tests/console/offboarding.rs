@@ -63,7 +63,7 @@ async fn several_items_are_confirmed_at_once() {
     admin.post(&format!("{page}/disable"), &[]).await.says("3 open").says("Mark selected as done");
 
     let confirm = format!("{page}/confirm-offboarding");
-    admin.post(&confirm, &[]).await.says("Select the applications").says("3 open");
+    admin.post(&confirm, &[]).await.answers(400, "Select the applications");
     admin.post(&confirm, &[("client", "aws"), ("client", "wiki")]).await.says("1 open");
 }
 
