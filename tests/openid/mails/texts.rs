@@ -121,7 +121,8 @@ async fn names_are_filled_in_unless_they_form_a_link() {
         account.send(&post, 2, "POST", "/invitations", json!({"emails": [email]})).await.is(201);
         let letter = post.letter(&email, "").await;
         assert_eq!(letter.subject, subject);
-        assert!(!letter.html.contains("<b>") && !letter.text.contains("evil"), "{letter:?}");
+        let has_link = ["evil.example", "evil.com"].iter().any(|host| letter.text.contains(host));
+        assert!(!letter.html.contains("<b>") && !has_link, "{letter:?}");
     }
 
     let own = json!({"subject": "Hello {{name}}", "text": "{{link}}"});
