@@ -17,7 +17,7 @@ class Decisions(StagedTest):
         request = request_access(firm.amara)
         for text in self.expect_emails("request for access to “Ops”", "lena", "omar"):
             self.assertIn(f"/me/{self.root.id}/approvals/{request.partition('/')[2]}", text)
-            self.assertNotIn(REASON, text)
+            self.assertIn(f"Reason: {REASON}", text)
 
         firm.lena.call("POST", f"{request}/approve")
         self.expect_emails("was approved", "amara")
