@@ -25,7 +25,7 @@ class Decisions(StagedTest):
         self.expect_emails("")
 
         own = request_access(firm.lena)
-        self.expect_emails("has requested", "omar")
+        self.expect_emails("a new request", "omar")
         self.assertEqual(send_to(self.stage.urls[0], firm.lena, "POST", f"{own}/approve").status, 403)
         firm.omar.call("POST", f"{own}/deny")
         self.expect_emails("was not approved", "lena")
@@ -33,7 +33,7 @@ class Decisions(StagedTest):
         # Without another manager, the administrators decide.
         self.root.call("POST", "users/omar/disable")
         request_access(firm.lena)
-        self.expect_emails("has requested", self.root.root["email"].partition("@")[0])
+        self.expect_emails("a new request", self.root.root["email"].partition("@")[0])
 
     def test_an_approval_and_a_denial_on_two_nodes_decide_once(self):
         firm = self.firm
