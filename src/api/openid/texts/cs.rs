@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Zapamatovaná zařízení",
     rename: "Přejmenovat",
     no_email_sent: "E-mail nebyl odeslán: vyžádali jste si jich příliš mnoho. Zkuste to znovu za {minutes} min.",
+    step_up_hint: "Kvůli ochraně účtu potvrďte, že jste to vy. Zadejte kód, který byl odeslán na tuto adresu:",
 
     passkey: "Přístupový klíč",
     passkey_hint: "S přístupovým klíčem se přihlašujete otiskem prstu, obličejem nebo kódem PIN místo hesla.",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Huskede enheder",
     rename: "Omdøb",
     no_email_sent: "Der blev ikke sendt nogen mail: Du har bedt om for mange. Prøv igen om {minutes} min.",
+    step_up_hint: "For at beskytte din konto skal du bekræfte, at det er dig. Angiv den kode, der blev sendt til denne adresse:",
 
     passkey: "Adgangsnøgle",
     passkey_hint: "Med en adgangsnøgle logger du ind med fingeraftryk, ansigt eller pinkode i stedet for din adgangskode.",

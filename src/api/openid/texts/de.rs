@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Gemerkte Geräte",
     rename: "Umbenennen",
     no_email_sent: "Es wurde keine E-Mail gesendet: Sie haben zu viele angefordert. Versuchen Sie es in {minutes} Min. erneut.",
+    step_up_hint: "Bestätigen Sie zum Schutz Ihres Kontos, dass Sie es sind. Geben Sie den Code ein, der an diese Adresse gesendet wurde:",
 
     passkey: "Passkey",
     passkey_hint: "Mit einem Passkey melden Sie sich per Fingerabdruck, Gesicht oder PIN statt mit Ihrem Passwort an.",

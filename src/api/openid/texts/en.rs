@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Remembered devices",
     rename: "Rename",
     no_email_sent: "No email was sent: you have asked for too many. Try again in {minutes} min.",
+    step_up_hint: "To protect your account, confirm that it is you. Enter the code that was sent to this address:",
 
     passkey: "Passkey",
     passkey_hint: "With a passkey you sign in by fingerprint, face or PIN instead of your password.",

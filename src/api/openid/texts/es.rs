@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Dispositivos recordados",
     rename: "Cambiar nombre",
     no_email_sent: "No se envió ningún correo: se han pedido demasiados. Se podrá pedir otro en {minutes} min.",
+    step_up_hint: "Para proteger tu cuenta, confirma tu identidad. Escribe el código que se ha enviado a esta dirección:",
 
     passkey: "Llave de acceso",
     passkey_hint: "Con una llave de acceso inicias sesión con la huella digital, la cara o un PIN en lugar de tu contraseña.",

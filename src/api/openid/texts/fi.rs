@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Muistetut laitteet",
     rename: "Nimeä uudelleen",
     no_email_sent: "Sähköpostia ei lähetetty: olet pyytänyt niitä liian monta. Yritä uudelleen {minutes} min kuluttua.",
+    step_up_hint: "Vahvista henkilöllisyytesi tilisi suojaamiseksi. Anna koodi, joka lähetettiin tähän osoitteeseen:",
 
     passkey: "Pääsyavain",
     passkey_hint: "Pääsyavaimen avulla kirjaudut sisään sormenjäljellä, kasvoilla tai PIN-koodilla salasanan sijaan.",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Appareils mémorisés",
     rename: "Renommer",
     no_email_sent: "Aucun e-mail n’a été envoyé : vous en avez demandé trop. Réessayez dans {minutes} min.",
+    step_up_hint: "Pour protéger votre compte, confirmez votre identité. Saisissez le code envoyé à cette adresse :",
 
     passkey: "Clé d’accès",
     passkey_hint: "Une clé d’accès vous permet de vous connecter avec votre empreinte digitale, votre visage ou un code PIN au lieu de votre mot de passe.",

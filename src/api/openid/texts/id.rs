@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Perangkat yang diingat",
     rename: "Ganti nama",
     no_email_sent: "Tidak ada email yang dikirim: Anda meminta terlalu banyak. Coba lagi dalam {minutes} menit.",
+    step_up_hint: "Untuk melindungi akun Anda, konfirmasikan identitas Anda. Masukkan kode yang dikirim ke alamat ini:",
 
     passkey: "Kunci sandi",
     passkey_hint: "Dengan kunci sandi, Anda masuk menggunakan sidik jari, wajah, atau PIN, bukan kata sandi.",

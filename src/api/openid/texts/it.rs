@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Dispositivi memorizzati",
     rename: "Rinomina",
     no_email_sent: "Nessuna email è stata inviata: ne hai richieste troppe. Riprova tra {minutes} min.",
+    step_up_hint: "Per proteggere il tuo account, conferma la tua identità. Inserisci il codice inviato a questo indirizzo:",
 
     passkey: "Passkey",
     passkey_hint: "Con una passkey accedi con l’impronta digitale, il volto o un PIN invece che con la password.",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "記憶済みのデバイス",
     rename: "名前を変更",
     no_email_sent: "リクエストが多すぎるため、メールは送信されませんでした。{minutes} 分後にもう一度お試しください。",
+    step_up_hint: "アカウントを保護するため、本人確認を行ってください。次のアドレスに送信されたコードを入力してください:",
 
     passkey: "パスキー",
     passkey_hint: "パスキーを使うと、パスワードの代わりに指紋、顔、PIN でログインできます。",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "기억된 기기",
     rename: "이름 바꾸기",
     no_email_sent: "요청이 너무 많아 이메일을 보내지 않았습니다. {minutes}분 후에 다시 시도하세요.",
+    step_up_hint: "계정을 보호하기 위해 본인 확인을 진행하세요. 다음 주소로 전송된 코드를 입력하세요:",
 
     passkey: "패스키",
     passkey_hint: "패스키를 사용하면 비밀번호 대신 지문, 얼굴 또는 PIN으로 로그인할 수 있습니다.",

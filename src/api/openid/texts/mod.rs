@@ -133,6 +133,7 @@ pub struct Texts {
     pub remembered_devices: &'static str,
     pub rename: &'static str,
     pub no_email_sent: &'static str,
+    pub(crate) step_up_hint: &'static str,
 
     // Passkeys
     pub passkey: &'static str,

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Huskede enheter",
     rename: "Gi nytt navn",
     no_email_sent: "Ingen e-post ble sendt: Du har bedt om for mange. Prøv igjen om {minutes} min.",
+    step_up_hint: "For å beskytte kontoen din må du bekrefte at det er deg. Skriv inn koden som ble sendt til denne adressen:",
 
     passkey: "Passnøkkel",
     passkey_hint: "Med en passnøkkel logger du på med fingeravtrykk, ansikt eller PIN-kode i stedet for passordet ditt.",

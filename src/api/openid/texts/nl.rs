@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Onthouden apparaten",
     rename: "Naam wijzigen",
     no_email_sent: "Er is geen e-mail verstuurd: er zijn er te veel aangevraagd. Probeer het over {minutes} min opnieuw.",
+    step_up_hint: "Bevestig dat jij het bent om je account te beschermen. Vul de code in die naar dit adres is gestuurd:",
 
     passkey: "Passkey",
     passkey_hint: "Met een passkey log je in met je vingerafdruk, gezicht of pincode in plaats van je wachtwoord.",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Zapamiętane urządzenia",
     rename: "Zmień nazwę",
     no_email_sent: "Nie wysłano e-maila: zbyt wiele próśb. Spróbuj ponownie za {minutes} min.",
+    step_up_hint: "Aby chronić swoje konto, potwierdź swoją tożsamość. Wpisz kod wysłany na ten adres:",
 
     passkey: "Klucz dostępu",
     passkey_hint: "Z kluczem dostępu logujesz się odciskiem palca, twarzą lub kodem PIN zamiast hasłem.",

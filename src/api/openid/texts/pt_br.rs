@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Dispositivos lembrados",
     rename: "Renomear",
     no_email_sent: "Nenhum e-mail foi enviado: você pediu muitos. Tente novamente em {minutes} min.",
+    step_up_hint: "Para proteger sua conta, confirme sua identidade. Digite o código enviado para este endereço:",
 
     passkey: "Chave de acesso",
     passkey_hint: "Com uma chave de acesso, você entra com impressão digital, rosto ou PIN em vez da senha.",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Dispozitive memorate",
     rename: "Redenumire",
     no_email_sent: "Nu a fost trimis niciun e-mail: au fost cerute prea multe. Se poate cere altul peste {minutes} min.",
+    step_up_hint: "Pentru protecția contului, confirmați-vă identitatea. Introduceți codul trimis la această adresă:",
 
     passkey: "Cheie de acces",
     passkey_hint: "Cu o cheie de acces vă conectați folosind amprenta, fața sau codul PIN în locul parolei.",

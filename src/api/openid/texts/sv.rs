@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Ihågkomna enheter",
     rename: "Byt namn",
     no_email_sent: "Inget mejl skickades: du har begärt för många. Försök igen om {minutes} min.",
+    step_up_hint: "Bekräfta att det är du för att skydda ditt konto. Ange koden som skickades till den här adressen:",
 
     passkey: "Lösennyckel",
     passkey_hint: "Med en lösennyckel loggar du in med fingeravtryck, ansikte eller PIN-kod i stället för ditt lösenord.",

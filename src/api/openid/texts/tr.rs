@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Hatırlanan cihazlar",
     rename: "Yeniden adlandır",
     no_email_sent: "E-posta gönderilmedi: çok fazla istekte bulundunuz. {minutes} dk sonra tekrar deneyin.",
+    step_up_hint: "Hesabınızı korumak için kimliğinizi doğrulayın. Şu adrese gönderilen kodu girin:",
 
     passkey: "Geçiş anahtarı",
     passkey_hint: "Geçiş anahtarıyla, parolanız yerine parmak iziniz, yüzünüz veya PIN’inizle oturum açarsınız.",

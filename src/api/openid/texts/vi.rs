@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "Thiết bị được ghi nhớ",
     rename: "Đổi tên",
     no_email_sent: "Chưa gửi email nào: bạn đã yêu cầu quá nhiều. Hãy thử lại sau {minutes} phút.",
+    step_up_hint: "Để bảo vệ tài khoản, hãy xác nhận danh tính của bạn. Nhập mã đã được gửi đến địa chỉ này:",
 
     passkey: "Khóa truy cập",
     passkey_hint: "Với khóa truy cập, bạn đăng nhập bằng vân tay, khuôn mặt hoặc mã PIN thay cho mật khẩu.",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "已记住的设备",
     rename: "重命名",
     no_email_sent: "请求次数过多，未发送邮件。请在 {minutes} 分钟后重试。",
+    step_up_hint: "为保护您的账号，请确认身份。请输入发送到以下地址的验证码：",
 
     passkey: "通行密钥",
     passkey_hint: "有了通行密钥，您可以使用指纹、面容或 PIN 码登录，无需输入密码。",

@@ -98,6 +98,7 @@ pub(super) const TEXTS: Texts = Texts {
     remembered_devices: "已記住的裝置",
     rename: "重新命名",
     no_email_sent: "要求次數過多，未寄出郵件。請在 {minutes} 分鐘後再試一次。",
+    step_up_hint: "為保護您的帳戶，請確認身分。請輸入寄到以下地址的驗證碼：",
 
     passkey: "密碼金鑰",
     passkey_hint: "有了密碼金鑰，您可以使用指紋、臉孔或 PIN 碼登入，不必輸入密碼。",
