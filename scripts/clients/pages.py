@@ -290,7 +290,7 @@ def second_factor(visitor: Visitor, client: str) -> None:
     """Adds an authenticator app, signs in with its code and with a recovery code, and removes it."""
     page = visitor.page
     visitor.open("factors")
-    visitor.look("factors-off", "Two-step verification")
+    visitor.page.get_by_role("heading", name="Security", exact=True).wait_for()
     visitor.press("Add an authenticator app")
     visitor.look("authenticator", "Add an authenticator app")
     secret = page.inner_text("code.key").replace(" ", "")
@@ -309,10 +309,10 @@ def second_factor(visitor: Visitor, client: str) -> None:
     if visitor.at_desk:  # The phone runs no scripts.
         page.get_by_role("button", name="Print", exact=True).wait_for()
     visitor.press("Continue", "link")
-    visitor.look("factors-on", "Two-step verification")
+    visitor.page.get_by_role("heading", name="Security", exact=True).wait_for()
 
     for field in ("code", "recovery_code"):
-        visitor.press("Sign out", "link")
+        visitor.open("logout")
         visitor.press("Sign out")
         visitor.authorize(client)
         visitor.fill(login=visitor.login, password=visitor.password)

@@ -5,6 +5,7 @@
 packages of requirements-pages.txt.
 """
 
+import re
 import sys
 import urllib.parse
 from pathlib import Path
@@ -85,7 +86,7 @@ def security_key(owner: Owner, client: str) -> None:
     owner.press("Add a security key")
     owner.look("security-key-codes", "Recovery codes")
     owner.press("Continue", "link")
-    owner.look("factors-security-key", "Two-step verification")
+    owner.page.get_by_role("heading", name="Security", exact=True).wait_for()
     owner.sign_out()
     owner.authorize(client)
     owner.fill(login=owner.login, password=owner.password)
@@ -110,7 +111,7 @@ def add(owner: Owner) -> None:
     owner.look("new-passkey", "Add a passkey")
     owner.fill(label="Laptop")
     owner.press("Add a passkey")
-    owner.look("factors-passkey", "Two-step verification")
+    owner.page.get_by_role("heading", name="Security", exact=True).wait_for()
     expect("Laptop" in owner.page.inner_text("main"), "the passkey is not listed")
 
 
@@ -196,6 +197,24 @@ def first_factor(owner: Owner, device: Device, client: str) -> None:
     owner.cluster.ask("PATCH", settings, {"second_factor": None})
 
 
+def join(owner: Owner) -> None:
+    """Accepts an invitation with a passkey, and signs in with it again."""
+    cluster = owner.cluster
+    device = Device(owner)
+    sent = cluster.ask("POST", f"/v1/accounts/{cluster.account}/invitations", {"emails": ["nora@example.com"]})
+    owner.page.goto(sent["items"][0]["link"])
+    owner.look("invitation-passkey", "Create an account")
+    owner.fill(first_name="Nora")
+    owner.press("Add a passkey")
+    owner.page.get_by_role("heading", name=re.compile("Nora")).wait_for()
+
+    owner.sign_out()
+    owner.open("sign-in")
+    owner.page.get_by_role("heading", name=re.compile("Nora")).wait_for()
+    device.put_away()
+    owner.sign_out()
+
+
 def wait(owner: Owner) -> None:
     """Leaves the sign-in page open: what browsers are asked is good for ten minutes, so the page asks anew before."""
     owner.page.clock.install()
@@ -214,6 +233,7 @@ def main(pictures: Path | None) -> None:
         client = cluster.client(name="Orders", redirect_uris=[REDIRECT_URI])["id"]
         browser = chromium(playwright, cluster)
         owner = Owner(browser, cluster, pictures, at_desk=True)
+        join(owner)
         security_key(owner, client)
         device = Device(owner)
         add(owner)

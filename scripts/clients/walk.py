@@ -302,6 +302,7 @@ class Walk:
         elif "new" in fields:
             self.password = NEW_PASSWORD
             page.fill("[name=new]", self.password)
+            return page.locator("form:has([name=new]) > button").last
         elif fields in (["email"], ["login"]) and self.flow is not Flow.ADDRESS:
             page.fill("#field", self.address)
         elif title.startswith("Check your") and (not self.has_read_email or self.password == PASSWORD):

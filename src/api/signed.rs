@@ -156,6 +156,7 @@ writing! {
     EndSessions = permission::END_SESSIONS;
     WriteKeys = permission::WRITE_KEYS;
     WriteSettings = permission::WRITE_SETTINGS;
+    WriteBlocks = permission::EVERYTHING;
     WriteDirectories = permission::EVERYTHING;
     WritePasswordSource = permission::EVERYTHING;
     WriteSmsGateway = permission::EVERYTHING;

@@ -4,7 +4,7 @@ use askama::Template;
 use serde::Deserialize;
 
 use super::audit::FAILED_SIGN_INS;
-use super::frame::{Frame, Section};
+use super::frame::{Frame, Section, Undo};
 use super::overview::counted;
 use super::page::{Page, page};
 use super::time::Moment;
@@ -12,7 +12,7 @@ use crate::api::call::bad_id;
 use crate::api::sentence::names::Names;
 use crate::api::{Answer, Route, reply};
 use crate::app::permit::ReadAudit;
-use crate::domain::alert::{self, Alert, AlertCommand, AlertKind, AlertSubject};
+use crate::domain::alert::{self, Alert, AlertCommand, AlertKind, AlertSubject, block};
 use crate::domain::authority::permission;
 use crate::domain::{Action, Principal};
 use crate::http::problem::Problem;
@@ -22,6 +22,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         page!(GET "/console/{account}/alerts", permission::READ_AUDIT => list),
         page!(POST "/console/{account}/alerts", by_apply => dismiss),
+        page!(POST "/console/{account}/alerts/block", by_apply => block),
+        page!(POST "/console/{account}/alerts/unblock", by_apply => unblock),
     ]
 }
 
@@ -33,6 +35,8 @@ pub(super) struct AlertEntry {
     last: Moment,
     /// The query of the audit log that shows its attempts.
     evidence: String,
+    /// The source of the last attempt, unless it is blocked.
+    address: Option<String>,
 }
 
 #[derive(Template)]
@@ -40,6 +44,9 @@ pub(super) struct AlertEntry {
 struct AlertsPage {
     frame: Frame,
     alerts: Vec<AlertEntry>,
+    /// Each blocked address, and when its block ends.
+    blocks: Vec<(String, Moment)>,
+    may_block: bool,
     may_dismiss: bool,
     may_read_settings: bool,
 }
@@ -47,6 +54,11 @@ struct AlertsPage {
 #[derive(Deserialize)]
 struct DismissForm {
     dismiss: String,
+}
+
+#[derive(Deserialize)]
+struct AddressForm {
+    address: String,
 }
 
 impl AlertEntry {
@@ -93,14 +105,30 @@ impl AlertEntry {
         let (name, value) = filter.unwrap_or_else(|| ("action", FAILED_SIGN_INS.to_owned()));
         let since = reply::time(alert.first_at);
         let evidence = encode(&[(name, value.as_str()), ("since", since.as_str())]);
-        Ok(Self { id: alert.id, title, hint, last: Moment::new(alert.last_at, page.now()), evidence })
+        let is_blocked =
+            block::find(page.view, page.account, block::parse_address(address)?, page.now())?.is_some();
+        let address = (!is_blocked).then(|| address.clone());
+        Ok(Self {
+            id: alert.id,
+            title,
+            hint,
+            last: Moment::new(alert.last_at, page.now()),
+            evidence,
+            address,
+        })
     }
 }
 
 async fn list(page: &Page<'_>) -> Answer {
+    let blocks = block::list(page.view, page.account, page.now())?;
     page.show(&AlertsPage {
         frame: Frame::new(page, Section::Audit, "Alerts")?,
         alerts: AlertEntry::list(page)?,
+        blocks: blocks
+            .into_iter()
+            .map(|one| (one.network, Moment::new(one.expires_at, page.now())))
+            .collect(),
+        may_block: page.holds(permission::EVERYTHING)?,
         may_dismiss: page.holds(permission::WRITE_SETTINGS)?,
         may_read_settings: page.holds(permission::READ_SETTINGS)?,
     })
@@ -112,4 +140,25 @@ async fn dismiss(page: &Page<'_>) -> Answer {
 
     page.execute(Action::Alert(AlertCommand::Dismiss { id })).await?;
     page.done(&format!("/console/{}/alerts", page.account), "The alert was dismissed.", None)
+}
+
+async fn block(page: &Page<'_>) -> Answer {
+    let AddressForm { address } = page.form()?;
+    page.execute(Action::Alert(AlertCommand::Block { address: block::parse_address(&address)? })).await?;
+
+    let undo = Undo {
+        action: format!("/console/{}/alerts/unblock", page.account),
+        fields: vec![("address".to_owned(), address.clone())],
+    };
+    page.done(
+        &format!("/console/{}/alerts", page.account),
+        &format!("Passwords from {address} are blocked for 7 days."),
+        Some(undo),
+    )
+}
+
+async fn unblock(page: &Page<'_>) -> Answer {
+    let AddressForm { address } = page.form()?;
+    page.execute(Action::Alert(AlertCommand::Unblock { address: block::parse_address(&address)? })).await?;
+    page.done(&format!("/console/{}/alerts", page.account), &format!("{address} was unblocked."), None)
 }

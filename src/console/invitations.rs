@@ -21,12 +21,15 @@ use crate::api::people::{addresses, must_be_free, must_be_new};
 use crate::api::{Answer, Route};
 use crate::app::{Done, Failure, Request};
 use crate::domain::authority::permission;
+use crate::domain::hosted::{self, HostedPage, WayBack};
 use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_A_DAY, MAX_AT_ONCE, expired};
 use crate::domain::mail::link::LinkCommand;
 use crate::domain::mail::{self, ItemId};
+use crate::domain::openid::{client, launcher};
 use crate::domain::{
-    Action, Email, GroupId, Label, Noun, Rejection, RoleName, Timestamp, UserName, level, operator, user,
+    Action, Email, GroupId, Label, Noun, Principal, Rejection, RoleName, Timestamp, UserName, level,
+    operator, user,
 };
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
@@ -56,6 +59,8 @@ struct Invitations {
     roles: RoleFields,
     groups: GroupFields,
     language: LanguageField,
+    /// The ID and the name of each application, and whether it is selected.
+    applications: Vec<(String, String, bool)>,
     /// `None` during a rolling upgrade, until all nodes can store a profile.
     profile: Option<ProfileFields>,
     /// The same for the end date.
@@ -111,6 +116,7 @@ struct Terms {
     language: Option<Label>,
     profile: Profile,
     end_date: Option<Timestamp>,
+    way_back: Option<WayBack>,
 }
 
 /// A new invitation.
@@ -141,6 +147,7 @@ struct Cursor {
 const PAGE: usize = 50;
 /// The maximum number of fields in the form behind "Undo".
 const MAX_UNDO: usize = 20;
+const MAX_APPLICATIONS: usize = 500;
 const END: EndTexts = EndTexts {
     id: end_field::FIELD,
     label: "End date",
@@ -200,6 +207,7 @@ impl Invitations {
             roles: RoleFields::new(page, text)?,
             groups,
             language: LanguageField::new(text),
+            applications: list_applications(page, text)?,
             profile: (has_all_fields && level::of(rows)? >= level::INVITATION_PROFILES).then_some(profile),
             end: (has_all_fields && level::of(rows)? >= level::INVITATION_END_DATES)
                 .then(|| EndField::in_form(text, &END)),
@@ -236,6 +244,21 @@ impl Invitations {
     }
 }
 
+/// Whoever may not see all applications can choose among her own.
+fn list_applications(page: &Page<'_>, form: &str) -> Result<Vec<(String, String, bool)>, Problem> {
+    let mut known = Vec::new();
+    if page.holds(permission::READ_CLIENTS)? {
+        let clients = client::list(page.view, page.account, None, MAX_APPLICATIONS)?;
+        known.extend(clients.into_iter().map(|row| (row.value.id.to_string(), row.value.name.to_string())));
+    } else if let Principal::User(user) = page.caller.principal() {
+        let tiles = launcher::tiles(page.view, page.account, user)?;
+        known.extend(tiles.into_iter().map(|tile| (tile.client.to_string(), tile.name.to_string())));
+    }
+
+    let (chosen, _) = query::split_off(form, "application");
+    Ok(known.into_iter().map(|(id, name)| (id.clone(), name, chosen.contains(&id))).collect())
+}
+
 async fn send(page: &Page<'_>) -> Answer {
     let rights = Rights::of_inviter(page)?;
     let mut template = Invitations::new(page, page.view, page.call.form_text()?).await?;
@@ -262,7 +285,10 @@ async fn send(page: &Page<'_>) -> Answer {
         return page.invalid(&template);
     };
 
-    let terms = Terms { roles, groups, language, profile, end_date: end.map(|end| end.time) };
+    let (application, _) = query::split_off(page.call.form_text()?, "application");
+    let way_back =
+        given(application.first().map(String::as_str), |id| WayBack::to_client(page.view, page.account, id))?;
+    let terms = Terms { roles, groups, language, profile, end_date: end.map(|end| end.time), way_back };
     let mut report = Report::default();
     report.invite(page, &emails, &terms, &request).await?;
     report.respond(page, page.call.form_text()?).await
@@ -307,9 +333,11 @@ impl Report {
                 terms.profile.clone(),
                 terms.end_date,
             );
+            let request =
+                request.step(step).on_page(HostedPage { language: None, way_back: terms.way_back.clone() });
             let result = match self.failure.take() {
                 Some(failure) => Err(failure),
-                None => page.submit(&request.step(step), Action::Link(command)).await,
+                None => page.submit(&request, Action::Link(command)).await,
             };
             match result {
                 Ok(made) => self.add(page, emails, &made)?,
@@ -415,7 +443,9 @@ async fn send_again(page: &Page<'_>) -> Answer {
                 return page.done(&path_of(page), &text, None);
             }
 
-            let terms = Terms { roles, groups, language, profile: repeatable_profile(page, id)?, end_date };
+            let way_back = hosted::of_link(page.view, page.account, id)?;
+            let terms =
+                Terms { roles, groups, language, profile: repeatable_profile(page, id)?, end_date, way_back };
             match alike.iter_mut().find(|(known, _)| *known == terms && terms.profile.name.is_none()) {
                 Some((_, emails)) => emails.push(email),
                 None => alike.push((terms, vec![email])),

@@ -26,6 +26,7 @@ mod ldif;
 pub mod limits;
 mod output;
 mod person;
+mod posix;
 mod record;
 mod source;
 mod table;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use support::client::Client;
-use support::harness::{Account, Own, TEST_TIMEOUT, World, eventually, unique};
+use support::harness::{Account, Own, PASSWORD, TEST_TIMEOUT, World, eventually, unique};
 use tokio::time::Instant;
 
 /// The ID of an open alert. If there is none, it raises one.
@@ -48,6 +48,30 @@ async fn spraying_over_all_nodes_and_beyond_the_rate_limit_raises_one_alert() {
     let path = format!("/alerts/{}", alert["id"].as_str().unwrap());
     account.ask(&cluster, 2, "DELETE", &path).await.is(204);
     account.ask(&cluster, 0, "DELETE", &path).await.is(404);
+}
+
+#[tokio::test]
+async fn no_password_from_a_blocked_address_is_checked_or_counted() {
+    let cluster = Own::start(3, "trusted_proxies = ['127.0.0.1']\nrate_limit_login = 'off'\n").await;
+    let account = Account::open(&cluster).await;
+    let ann = account.user(&cluster, "ann", &[]).await;
+    let sign_in = |node, address: &str, password: &str| {
+        let body = json!({"login": ann.name, "password": password});
+        cluster.post(node, account.at("/sign-in")).json(&body).header("x-forwarded-for", address)
+    };
+
+    account.ask(&cluster, 0, "PUT", "/blocked-addresses/127.0.0.1").await.is(400);
+    account.ask(&cluster, 0, "PUT", "/blocked-addresses/2001:db8::1").await.is(204);
+    let listed = account.ask(&cluster, 1, "GET", "/blocked-addresses").await.is(200);
+    assert_eq!(listed.items()[0]["address"], "2001:db8::/64");
+
+    for node in 0..12 {
+        sign_in(node, "2001:db8::2", if node == 0 { PASSWORD } else { "a guess" }).await.is(429);
+    }
+    sign_in(1, "203.0.113.7", PASSWORD).await.is(200);
+
+    account.ask(&cluster, 2, "DELETE", "/blocked-addresses/2001:db8::%2F64").await.is(204);
+    sign_in(0, "2001:db8::2", PASSWORD).await.is(200);
 }
 
 #[tokio::test]

@@ -320,6 +320,7 @@ impl Things {
             .replace("{mail}", "1-0")
             .replace("{network}", "sample")
             .replace("{policy}", "sample")
+            .replace("{address}", "203.0.113.7")
             .replace("{alert}", &self.alert)
             .replace("{review}", "1")
             .replace("{request}", &self.access_request)

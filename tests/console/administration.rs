@@ -39,7 +39,7 @@ async fn from_outside_the_root_user_gets_only_my_account() {
     restrict(&world, &account, &json!({})).await;
 
     assert_all_denied(&ada, "/console/{account}").await;
-    for path in [format!("/me/{}", account.id), format!("/oidc/{}/factors", account.id)] {
+    for path in [format!("/me/{}", account.id), format!("/me/{}/security", account.id)] {
         outside(world.get(0, path)).header("cookie", &ada.browser.cookies()).await.is(200);
     }
     ada.get("/users").await.says(&account.email);

@@ -21,6 +21,12 @@ async fn an_alert_needs_attention_leads_to_its_events_and_is_dismissed() {
 
     assert!(!ben.get("/alerts").await.says("12 users").text.contains("name=\"dismiss\""));
     assert_eq!(ben.post("/alerts", &[("dismiss", &id)]).await.status, 403);
+    ada.get("/alerts").await.says("Block 127.0.0.1");
+    let attacker = [("address", "203.0.113.7")];
+    assert_eq!(ben.post("/alerts/block", &attacker).await.status, 403);
+    ada.post("/alerts/block", &attacker).await.says("Blocked IP addresses");
+    assert!(!ada.post("/alerts/unblock", &attacker).await.text.contains("Blocked IP addresses"));
+
     ada.post("/alerts", &[("dismiss", &id)]).await.says("No open alerts");
     assert!(!ada.get("").await.text.contains("Password spraying from"));
 }

@@ -77,6 +77,9 @@ async fn unopened_applications_can_be_confirmed_and_exported() {
     let page = format!("/users/{}", account.user(&world, "omar", &[]).await.id);
     let mut admin = Visitor::sign_in(&world, &account, &account.email).await;
 
+    let cli = json!({"name": "CLI", "redirect_uris": ["http://127.0.0.1/"], "keeps_no_accounts": true});
+    account.send(&world, 0, "POST", "/clients", cli).await.is(201);
+
     let disabled = admin.post(&format!("{page}/disable"), &[]).await.says("1 open").says("never opened");
     admin.get("").await.says("1 offboarding is incomplete");
     admin.get("/offboardings").await.says("<bdi>AWS</bdi>");

@@ -236,5 +236,5 @@ async fn the_page_of_factors_leads_an_administrator_back() {
     let mut ada = Visitor::sign_in(&world, &account, &account.email).await;
 
     let page = ada.get(&format!("/oidc/{}/factors", account.id)).await;
-    page.says(&format!("/console/{}\">Admin console", account.id)).says("My account");
+    page.says(&format!("/console/{}\" aria-label=\"Admin console", account.id)).says("<h1>Security</h1>");
 }

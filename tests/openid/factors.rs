@@ -250,7 +250,7 @@ async fn a_question_comes_before_codes_or_an_app_are_gone() {
     let cookies: Vec<_> = browser.cookies.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let elsewhere = posted(world.post(0, &path), &remove).header("sec-fetch-site", "cross-site");
     let refused = text(&elsewhere.header("cookie", &cookies.join("; ")).await.is(403));
-    assert!(refused.contains("Nothing was done") && refused.contains("verification is on"), "{refused}");
+    assert!(refused.contains("Nothing was done"), "{refused}");
     let question = browser.go("POST", &path, &remove[..2]).await.unwrap();
     assert!(question.contains("Remove this authenticator app?"), "{question}");
     let fields = hidden(&question);

@@ -5,6 +5,7 @@ mod app_passwords;
 mod details;
 mod dev;
 mod factors;
+mod first_passkeys;
 mod invitations;
 mod languages;
 mod passwords;

@@ -131,5 +131,5 @@ async fn an_app_gets_a_name_and_can_be_renamed() {
     let page = browser.go("POST", &path, &[("step", "rename"), ("factor", &first.id)]).await.unwrap();
     assert!(page.contains("value=\"Authenticator app\""), "{page}");
     let page = browser.go("POST", &path, &filled(&hidden(&page), &[("label", "Tablet")])).await.unwrap();
-    assert_eq!(all_between(&page, "<h2><bdi>", "<"), ["Tablet", "Work phone"]);
+    assert_eq!(all_between(&page, "<b><bdi>", "<"), ["Tablet", "Work phone"]);
 }

@@ -76,7 +76,7 @@ async fn people_register_by_a_form_where_the_account_lets_them() {
     // A double click sends it twice.
     for _ in 0..2 {
         let page = browser.go("POST", &path, &filled(&fields, &grace)).await.unwrap();
-        assert!(page.contains("signed in as grace") && page.contains("verification is off"), "{page}");
+        assert!(page.contains("<bdi>grace</bdi>") && page.contains("verification is off"), "{page}");
     }
     let again = text(&Browser::new(&cluster).send("POST", &path, &grace).await.is(422));
     assert!(again.contains("Somebody else has this already"), "{again}");

@@ -54,6 +54,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "import" => ("The import's ID.", ID),
         "network" => ("The network's name: 1 to 64 letters, digits and `_ - .`.", "office"),
         "policy" => ("The access policy's name: 1 to 64 letters, digits and `_ - .`.", "mfa-outside"),
+        "address" => ("An IPv4 or IPv6 address.", "203.0.113.7"),
         "alert" => ("The alert's ID.", "1042"),
         "review" => ("The access review's ID.", "1"),
         "request" => ("The access request's ID.", ID),

@@ -6,6 +6,12 @@ pub(super) const SECTION: Section = Section { title: "Sign-ins and sessions", ev
 
 #[rustfmt::skip]
 const EVENTS: &[Event] = &[
+    Event::new("address.block", "IP address blocked", "ban")
+        .target("address/203.0.113.7")
+        .done("{actor} blocked passwords from {number}"),
+    Event::new("address.unblock", "IP address unblocked", "check")
+        .target("address/203.0.113.7")
+        .done("{actor} unblocked {number}"),
     Event::new("alert.dismiss", "Alert dismissed", "check")
         .target("alert/42")
         .done("{actor} dismissed alert {number}"),

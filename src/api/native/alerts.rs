@@ -6,13 +6,14 @@ use utoipa::ToSchema;
 use super::{Api, Operation, route};
 use crate::app::permit::ReadAudit;
 use crate::call::bad_id;
+use crate::domain::alert::block::{self, Block};
 use crate::domain::alert::{self, Alert, AlertCommand, AlertSettings, AlertSubject};
 use crate::domain::{Action, Rejection};
 use crate::fields::Rfc3339;
 use crate::handler::{Listed, NoContent};
 use crate::http::Patch;
 use crate::http::problem::Problem;
-use crate::signed::{Reader, WriteSettings, Writer};
+use crate::signed::{Reader, WriteBlocks, WriteSettings, Writer};
 
 pub(super) fn operations() -> Vec<Operation> {
     vec![
@@ -22,6 +23,18 @@ pub(super) fn operations() -> Vec<Operation> {
         route!(DELETE "/v1/accounts/{account}/alerts/{alert}" => dismiss, alert)
             .write("dismissAlert", "Dismisses an alert")
             .about("An attack that continues raises a new alert 24 hours after this one."),
+        route!(GET "/v1/accounts/{account}/blocked-addresses" => list_blocks)
+            .read("listBlockedAddresses", "Lists the blocked IP addresses")
+            .about("There are at most 1,000, in one page."),
+        route!(PUT "/v1/accounts/{account}/blocked-addresses/{address}" => block, address)
+            .write("blockAddress", "Blocks passwords from an IP address for 7 days")
+            .about(
+                "Sign-ins with a password get 429, and count towards no lockout. Passkeys, SSO and open sessions keep working. \
+                 An IPv6 address blocks its /64. You cannot block your own address.",
+            ),
+        route!(DELETE "/v1/accounts/{account}/blocked-addresses/{address}" => unblock, address)
+            .write("unblockAddress", "Unblocks an IP address")
+            .about("It succeeds also if the address is not blocked."),
     ]
 }
 
@@ -50,6 +63,15 @@ struct AlertView {
     /// The time of the last attempt (RFC 3339).
     last_at: Rfc3339,
     /// When it leaves the list, unless the attack continues (RFC 3339).
+    expires_at: Rfc3339,
+}
+
+/// An IP address from which no password is accepted.
+#[derive(Serialize, ToSchema)]
+struct BlockedAddress {
+    /// An IPv4 address, or an IPv6 /64.
+    address: String,
+    /// When the block ends (RFC 3339).
     expires_at: Rfc3339,
 }
 
@@ -146,4 +168,23 @@ async fn dismiss(by: Writer<WriteSettings>, alert: &str) -> Result<NoContent, Pr
     let id = alert.parse::<u64>().map_err(|_| bad_id())?;
     let done = by.execute(Action::Alert(AlertCommand::Dismiss { id })).await?;
     Ok(NoContent(done.revision))
+}
+
+async fn list_blocks(by: Reader<ReadAudit>, api: &Api) -> Result<Listed<BlockedAddress>, Problem> {
+    let Reader { signed, permit } = &by;
+    let blocks = block::list(permit.rows(), permit.account(), api.app.now(&signed.now))?;
+
+    let view =
+        |Block { network, expires_at }| BlockedAddress { address: network, expires_at: expires_at.into() };
+    Ok(Listed::whole(signed.rows.revision(), blocks.into_iter().map(view).collect()))
+}
+
+async fn block(by: Writer<WriteBlocks>, address: &str) -> Result<NoContent, Problem> {
+    let command = AlertCommand::Block { address: block::parse_address(address)? };
+    Ok(NoContent(by.execute(Action::Alert(command)).await?.revision))
+}
+
+async fn unblock(by: Writer<WriteBlocks>, address: &str) -> Result<NoContent, Problem> {
+    let command = AlertCommand::Unblock { address: block::parse_address(address)? };
+    Ok(NoContent(by.execute(Action::Alert(command)).await?.revision))
 }

@@ -128,6 +128,10 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     revoke_on_lost_claims: Option<bool>,
+    /// Whether the application keeps no accounts of its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    keeps_no_accounts: Option<bool>,
     /// Whether the client's URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -164,6 +168,7 @@ impl OptionsView {
             refresh_idle_seconds: integration.refresh_idle.map(Lifetime::seconds),
             withhold_scopes: options.withholds_scopes.then_some(true),
             revoke_on_lost_claims: options.revokes_on_lost_claims.then_some(true),
+            keeps_no_accounts: options.keeps_no_accounts.then_some(true),
             allow_http: integration.allows_http.then_some(true),
             recipe: integration.recipe.as_ref().map(ToString::to_string),
             contact_url: options.contact_url.as_ref().map(ToString::to_string),

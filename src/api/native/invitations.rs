@@ -14,6 +14,7 @@ use crate::app::App;
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
 use crate::call::bad_id;
+use crate::domain::hosted::{HostedPage, WayBack};
 use crate::domain::mail::ItemId;
 use crate::domain::mail::invitation::profile::{self, Profile};
 use crate::domain::mail::invitation::{self, Invitation, MAX_AT_ONCE};
@@ -94,6 +95,8 @@ struct NewInvitations {
     /// The end date of each new user: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. The link does
     /// not work after it. By default, it is that of the invitation that this one replaces.
     user_expires_at: Option<String>,
+    /// The ID of the application that the email names, and to which the new user continues.
+    application: Option<String>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -223,7 +226,9 @@ async fn invite(
     let profile = Profile { name, attributes };
     let action =
         Action::Link(LinkCommand::invite(emails.clone(), roles, groups, language, profile, end_date));
-    let done = by.execute(action).await?;
+    let way_back = given(body.application.as_deref(), |id| WayBack::to_client(&rows, by.account(), id))?;
+    let request = by.request.clone().on_page(HostedPage { language: None, way_back });
+    let done = by.app.execute(&by.build_command(None, action)?, &request).await?;
 
     // The id of an invitation has the revision of the command that created it.
     let before = ItemId { revision: done.revision.saturating_sub(1), number: u16::MAX };

@@ -1,8 +1,8 @@
-//! Changes and confirms the e-mail address of the signed-in user, on the page of second factors.
+//! Changes and confirms the e-mail address of the signed-in user.
 
 use warp::http::StatusCode;
 
-use super::factors::{ask, back, factors_page};
+use super::factors::{ask, back};
 use super::pages::OneField;
 use super::sign_in::code_refusal;
 use super::step_up::no_email_sent;
@@ -27,7 +27,7 @@ pub(super) async fn confirm_address(
     let email = match email {
         Some(typed) => match recipient(&visit.view, &typed) {
             Ok(email) => Some(email),
-            Err(_) => return factors_page(visit, Some((typed.as_str(), t.bad_email))),
+            Err(_) => return address_page(visit, &typed, t.bad_email),
         },
         None => user::find(&visit.view, visit.account, user)?.and_then(|row| row.value.email),
     };
@@ -37,20 +37,19 @@ pub(super) async fn confirm_address(
             Ok(_) => code_page(visit, StatusCode::OK, &email, None),
             Err(Failure::Rejected(Rejection::LimitReached { .. })) => {
                 let refusal = no_email_sent(visit, user)?;
-                let mut page =
-                    refusal.shown_on(factors_page(visit, Some((email.as_str(), &refusal.text))))?;
+                let mut page = refusal.shown_on(address_page(visit, email.as_str(), &refusal.text))?;
                 *page.status_mut() = refusal.status;
                 Ok(page)
             }
             Err(Failure::Rejected(Rejection::Forbidden(_))) => {
-                factors_page(visit, Some((email.as_str(), t.administrator_only)))
+                address_page(visit, email.as_str(), t.administrator_only)
             }
             Err(failure) => Err(failure.into()),
         };
     };
     match app.confirm_address_by_code(caller, code.expose(), &request).await {
         Ok(_) => back(visit),
-        Err(Failure::Rejected(Rejection::EmailTaken)) => factors_page(visit, Some((email.as_str(), t.taken))),
+        Err(Failure::Rejected(Rejection::EmailTaken)) => address_page(visit, email.as_str(), t.taken),
         // Too many codes were wrong, or the code has expired: the user needs another mail.
         Err(Failure::Rejected(Rejection::LinkExpired)) => {
             ask(visit, t.confirm_address, &[t.wrong_code], t.send_link, &brought_back(&email))
@@ -60,6 +59,28 @@ pub(super) async fn confirm_address(
             refusal.shown_on(code_page(visit, refusal.status, &email, Some(&refusal.text)))
         }
     }
+}
+
+/// Asks for another address.
+fn address_page(visit: &Visit<'_>, typed: &str, error: &str) -> Answer {
+    let t = visit.texts;
+    let page = OneField {
+        frame: visit.frame(None)?,
+        title: t.confirm_address,
+        text: "",
+        action: "factors",
+        hidden: &[("step", "confirm_address".to_owned())],
+        field: "email",
+        keyboard: "email",
+        autocomplete: "email",
+        label: t.email,
+        typed,
+        error: Some(error),
+        button: t.send_link,
+        again: None,
+        back: visit.at("factors", &[("ui_locales", t.tag)]),
+    };
+    visit.show_own(StatusCode::UNPROCESSABLE_ENTITY, &page)
 }
 
 /// The hidden fields of forms that ask for a code from a mail, or for another mail.

@@ -1,4 +1,4 @@
-//! The page where users see and change their second factors.
+//! The steps that change a user's factors. They start and end on the security page of My account.
 
 use serde::Deserialize;
 use warp::http::StatusCode;
@@ -6,26 +6,22 @@ use warp::http::StatusCode;
 use super::address::confirm_address;
 use super::authorize::signed_in_as;
 use super::pages::{
-    Factors, ListedFactor, NewAuthenticator, NewPasskey, Question, RecoveryCodes, RemoveFactor,
-    TotpEnrolment, with_script,
+    NewAuthenticator, NewPasskey, Question, RecoveryCodes, RemoveFactor, TotpEnrolment, with_script,
 };
 use super::pending::PendingRequest;
 use super::sign_in::{code_refusal, passkey_refusal};
-use super::texts::{Texts, fill};
+use super::texts::fill;
 use super::visit::{MessagePage, Visit};
-use super::{factor_names, passkeys, phones, providers, remembered, step_up};
+use super::{factor_names, passkeys, phones, providers, step_up};
 use crate::app::openid::authorize::Browser;
 use crate::app::{Caller, Failure, Request};
 use crate::call::Call;
-use crate::domain::authority::permission;
 use crate::domain::directory::ldap;
-use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey};
-use crate::domain::sign_in::{Kind, allows};
+use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
 use crate::domain::sms::PhoneNumber;
 use crate::domain::user::{self, User};
 use crate::domain::{
-    AccountId, Action, DeviceId, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId, mail,
-    operator, self_service,
+    AccountId, Action, DeviceId, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId,
 };
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -94,60 +90,7 @@ pub(super) async fn factors(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let Form { ui_locales, .. } = call.query()?;
     visit.speak(ui_locales.as_deref());
-    super::way_back::enter(&mut visit, "factors")?.map_or_else(|| factors_page(&visit, None), Ok)
-}
-
-/// `wrong` has the typed e-mail address, and the error for it.
-pub(super) fn factors_page(visit: &Visit<'_>, wrong: Option<(&str, &str)>) -> Answer {
-    let Some(browser) = &visit.browser else { return visit.go_to("sign-in", &[("page", "factors")]) };
-    let all = factors_of(visit, browser)?;
-    let list: Vec<_> = all.iter().filter_map(|factor| listed(visit.texts, factor)).collect();
-    let count = |is_meant: fn(&Factor) -> bool| all.iter().filter(|factor| is_meant(factor)).count();
-    let (app, view) = (&visit.api.app, &visit.view);
-    let may_add = |kind| allows(view, visit.account, kind);
-    let user = user_of(visit, browser)?;
-    let is_on = match &user {
-        // An account may require MFA of a user who has no factor yet.
-        Some(user) => !list.is_empty() && factor::is_required(view, visit.account, user, app.now(view))?,
-        None => false,
-    };
-    let takes_phone =
-        user.as_ref().map_or(Ok(false), |user| factor::may_add_phone(view, visit.account, user.id))?;
-    let uses_password = user.as_ref().map_or(Ok(false), |user| has_password(view, visit.account, user.id))?;
-    let email = user
-        .and_then(|user| user.email)
-        .map(|email| crate::domain::readable(email.as_str()))
-        .unwrap_or_default();
-    let caller = app.browser_caller(view, visit.account, browser.session.id, visit.call.address());
-    let is_withheld = !caller.is_ok_and(|caller| caller.is_withheld(view) == Ok(false));
-    let is_email_locked =
-        !self_service::of_principal(view, visit.account, &browser.session.principal, is_withheld)?
-            .changes_email;
-    let email = wrong.filter(|_| !is_email_locked).map_or(email, |(typed, _)| typed.to_owned());
-    // Security keys count too.
-    let passkeys = count(|factor| matches!(factor.kind, FactorKind::Passkey(_)));
-    let has_room_for_passkeys = may_add(Kind::Passkey)? && passkeys < MAX_PASSKEYS;
-    let here = visit.at("factors", &[("ui_locales", visit.texts.tag)]);
-    let page = Factors {
-        frame: visit.frame(Some(("factors", &[])))?,
-        is_on,
-        summary: visit.texts.describe_factors(is_on, uses_password),
-        console: find_console(visit, browser)?,
-        has_codes: count(|factor| factor.codes_left().is_some()) > 0,
-        codes_left: codes_left(visit, browser)?,
-        has_room: may_add(Kind::Totp)? && count(Factor::is_active_totp) < MAX_TOTP,
-        takes_phone,
-        passkeys: passkeys::elsewhere(visit, here).filter(|_| has_room_for_passkeys),
-        email: (mail::is_configured(view)? && !(is_email_locked && email.is_empty())).then_some(email),
-        is_email_locked,
-        email_error: wrong.map(|(_, error)| error),
-        list: &list,
-        devices: &remembered::listed(visit, browser)?,
-        signed_in_as: signed_in_as(visit, browser)?,
-        home: format!("/me/{}", visit.account),
-    };
-    let status = if wrong.is_some() { StatusCode::UNPROCESSABLE_ENTITY } else { visit.status() };
-    visit.show_own(status, &page).map(with_script)
+    super::way_back::enter(&mut visit, "factors")?.map_or_else(|| back(&visit), Ok)
 }
 
 /// Whether the user has a password, here or in an LDAP directory.
@@ -156,48 +99,9 @@ pub fn has_password(rows: &dyn Read, account: AccountId, id: UserId) -> Result<b
         || ldap::password_holder(rows, account, id)?.is_some())
 }
 
-/// The console sends administrators and operators here to add a factor.
-fn find_console(visit: &Visit<'_>, browser: &Browser) -> Result<Option<String>, Rejection> {
-    let session = &browser.session;
-    let Ok(caller) =
-        visit.api.app.browser_caller(&visit.view, visit.account, session.id, visit.call.address())
-    else {
-        return Ok(None);
-    };
-    for name in permission::ALL {
-        if name.ends_with(":read") && caller.holds_ignoring_policies(&visit.view, name)? {
-            return Ok(Some(format!("/console/{}", visit.account)));
-        }
-    }
-
-    let rights = operator::rights_in(&visit.view, visit.account, &session.principal, session.id)?;
-    Ok(rights.map(|_| "/console/cluster".to_owned()))
-}
-
 fn factors_of(visit: &Visit<'_>, browser: &Browser) -> Result<Vec<Factor>, Problem> {
     let Principal::User(user) = browser.session.principal else { return Ok(Vec::new()) };
     Ok(factor::list(&visit.view, visit.account, user)?)
-}
-
-/// A factor that can be removed on its own.
-fn listed(t: &Texts, factor: &Factor) -> Option<ListedFactor> {
-    let since = day(factor.created_at);
-    let about = match &factor.kind {
-        FactorKind::Totp(_) if factor.is_active_totp() => since,
-        FactorKind::Sms(_) => format!("\u{2066}{}\u{2069}, {since}", factor.active_phone()?.masked()),
-        FactorKind::Passkey(Passkey { is_security_key: true, .. }) => format!("{}, {since}", t.security_key),
-        FactorKind::Passkey(passkey) if passkey.is_backed_up => {
-            format!("{}, {since}, {}", t.passkey, t.synced)
-        }
-        FactorKind::Passkey(_) => format!("{}, {since}", t.passkey),
-        FactorKind::Totp(_) | FactorKind::RecoveryCodes(_) => return None,
-    };
-    Some(ListedFactor {
-        id: factor.id.to_string(),
-        icon: icon_of(factor),
-        label: factor.label.to_string(),
-        about,
-    })
 }
 
 /// The icon of a factor in lists.
@@ -234,9 +138,15 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
         call.form_with_resources()?;
     visit.speak(ui_locales.as_deref());
     super::way_back::recall(&mut visit)?;
-    let Some(browser) = visit.browser.as_ref().filter(|_| !visit.is_foreign) else {
-        return factors_page(&visit, None);
-    };
+    let Some(browser) = visit.browser.as_ref() else { return back(&visit) };
+    if visit.is_foreign {
+        let (t, on) = (visit.texts, visit.at("factors", &[]));
+        return visit.message_page(
+            visit.status(),
+            MessagePage { title: t.factors, text: "", on: Some((&on, t.proceed)) },
+        );
+    }
+
     let caller =
         api.app.browser_caller(&visit.view, visit.account, browser.session.id, visit.call.address())?;
     let id: Option<FactorId> = factor.and_then(|id| id.parse().ok());
@@ -301,9 +211,16 @@ pub(super) fn in_session(visit: &Visit<'_>, caller: &Caller) -> Result<Request, 
     Ok(call.request_once().keyed(visit.account.as_str(), &session, &once, call.route, said).attempt(0))
 }
 
-/// Redirects to the page, which then shows the current state.
+/// Redirects to the security page, which then shows the current state and the way back to the application.
 pub(super) fn back(visit: &Visit<'_>) -> Answer {
-    visit.go_to("factors", &[("ui_locales", visit.texts.tag)])
+    if visit.browser.is_none() {
+        return visit.go_to("sign-in", &[("page", "factors")]);
+    }
+
+    let application =
+        visit.application.iter().map(|application| ("client_id", application.way_back.client.as_str()));
+    let parameters: Vec<_> = application.chain([("ui_locales", visit.texts.tag)]).collect();
+    super::redirect(&super::with_query(&format!("{}/security", visit.me()), &parameters))
 }
 
 /// Shows the key of a new app. The user may have scanned it already, so it stays the same until it is confirmed or expires.
@@ -467,6 +384,7 @@ fn ask_before_removal(visit: &Visit<'_>, browser: &Browser, id: FactorId) -> Ans
     texts.extend(number.as_deref());
     let now = visit.api.app.now(&visit.view);
     if let Some(user) = user_of(visit, browser)?
+        && has_password(&visit.view, visit.account, user.id)?
         && factor::is_required_because_of(&visit.view, visit.account, &user, id, now)?
     {
         texts.push(t.remove_hint);
@@ -518,6 +436,13 @@ async fn execute(visit: &Visit<'_>, caller: &Caller, action: impl FnOnce(UserId)
     match visit.api.app.execute(&command, &request).await {
         // The user has already removed it, in another tab.
         Ok(_) | Err(Failure::Rejected(Rejection::NotFound(_))) => back(visit),
+        Err(Failure::Rejected(Rejection::LastCredential)) => {
+            let (t, on) = (visit.texts, visit.at("factors", &[("ui_locales", visit.texts.tag)]));
+            visit.message_page(
+                StatusCode::CONFLICT,
+                MessagePage { title: t.passkey, text: t.passkey_needed, on: Some((&on, t.proceed)) },
+            )
+        }
         Err(failure) => refuse(visit, caller, failure),
     }
 }

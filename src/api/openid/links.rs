@@ -7,11 +7,12 @@ use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewPassword, Question, with_script};
 use super::pending::{OwnPage, PendingRequest};
 use super::providers::by_domain;
-use super::registration::{accept, address_taken_page, invitation_page, is_open, welcome};
+use super::registration::{TypedNames, accept, address_taken_page, invitation_page, is_open, welcome};
 use super::sign_in::refusal;
 use super::texts::{Texts, fill, sentences};
 use super::visit::{MessagePage, Visit};
 use super::way_back::{self, Application};
+use super::{first_passkey, passkeys};
 use crate::app::links::{ExpiredLink, OpenLink};
 use crate::app::passwords::WantedPassword;
 use crate::app::{Failure, Request};
@@ -75,7 +76,7 @@ async fn link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> 
             super::redirect(&pending.through(visit, "sign-in"))
         }
         Some(OpenLink::NewPassword { login, is_first }) => {
-            password_page(visit, visit.status(), token, &login, is_first, &[])
+            password_page(visit, visit.status(), token, (&login, is_first), &[], None)
         }
         Some(OpenLink::Address { email }) => {
             ask(visit, token, "address", t.confirm_address, &readable(email.as_str()), t.confirm_address)
@@ -184,10 +185,11 @@ fn password_page(
     visit: &Visit<'_>,
     status: StatusCode,
     token: &str,
-    login: &str,
-    is_first: bool,
+    (login, is_first): (&str, bool),
     faults: &[String],
+    passkey_error: Option<&str>,
 ) -> Answer {
+    let passkeys = first_passkey::offer(visit, token)?.filter(|_| is_first);
     let hidden = brought_back(visit, token, "password");
     let page = NewPassword {
         frame: visit.frame(Some(("link", &hidden)))?,
@@ -199,6 +201,8 @@ fn password_page(
         is_by_link: true,
         error: None,
         faults,
+        passkeys: passkeys.as_ref(),
+        passkey_error,
     };
     // A first password signs the user in, which may lead to an application.
     let response = if is_first { visit.show(status, &page) } else { visit.show_own(status, &page) };
@@ -283,7 +287,19 @@ async fn set_password(
 ) -> Answer {
     let t = visit.texts;
     let is_first = visit.api.app.is_first_credential(visit.account, token, request).await?;
-    let again = |status, faults: &[String]| password_page(&visit, status, token, login, is_first, faults);
+    let again =
+        |status, faults: &[String]| password_page(&visit, status, token, (login, is_first), faults, None);
+    if let Some(passkey) = passkeys::answer(visit.call)? {
+        return match first_passkey::join(&visit, token, TypedNames::default(), passkey, request).await {
+            Ok(joined) => Box::pin(first_passkey::welcome(visit, pending, &joined, request)).await,
+            Err(Failure::Rejected(Rejection::LinkExpired)) => expired_link_page(&visit, &pending, token),
+            Err(failure) => {
+                let refusal = first_passkey::explain(&visit, &failure).ok_or(failure)?;
+                password_page(&visit, refusal.status, token, (login, is_first), &[], Some(&refusal.text))
+            }
+        };
+    }
+
     let policy = password_policy_of_pages(&visit)?;
     let wanted = new.map(|new| WantedPassword::parse(new, policy));
     let Some(Ok(wanted)) = wanted else {

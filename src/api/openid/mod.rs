@@ -13,6 +13,7 @@ mod enrolment;
 mod factor;
 mod factor_names;
 mod factors;
+mod first_passkey;
 pub mod language;
 mod links;
 mod logout;

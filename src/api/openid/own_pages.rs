@@ -92,6 +92,8 @@ fn password_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
         hint: password_hint(visit)?,
         notice: None,
         is_by_link: false,
+        passkeys: None,
+        passkey_error: None,
         error: None,
         faults: &[],
     };
@@ -116,6 +118,8 @@ pub(super) fn expired_password_page(
         login,
         notice: Some(visit.texts.password_expired),
         is_by_link: false,
+        passkeys: None,
+        passkey_error: None,
         error: None,
         faults,
     };
@@ -181,6 +185,8 @@ pub(super) async fn change_password(api: &Api, call: &Call, account: &str) -> An
             hint: hint.clone(),
             notice: None,
             is_by_link: false,
+            passkeys: None,
+            passkey_error: None,
             error,
             faults,
         };

@@ -158,47 +158,6 @@ pub(super) struct SecondFactor<'p> {
     pub(super) back: String,
 }
 
-/// The second factors of a user.
-#[derive(Template)]
-#[template(path = "factors.html", config = "openid/pages/askama.toml")]
-#[expect(clippy::struct_excessive_bools, reason = "each shows a part of the page")]
-pub(super) struct Factors<'p> {
-    pub(super) frame: Frame,
-    /// Whether sign-ins ask for a code.
-    pub(super) is_on: bool,
-    pub(super) summary: &'static str,
-    /// The URL of the console, for an administrator or operator.
-    pub(super) console: Option<String>,
-    pub(super) list: &'p [ListedFactor],
-    /// Whether the user has a set of recovery codes. A passkey brings one when it is first used as a second factor.
-    pub(super) has_codes: bool,
-    pub(super) codes_left: String,
-    pub(super) devices: &'p [ListedFactor],
-    /// Whether the user may add another authenticator app.
-    pub(super) has_room: bool,
-    pub(super) takes_phone: bool,
-    /// The address at which the user can add another passkey or security key, if that is allowed.
-    pub(super) passkeys: Option<Elsewhere>,
-    /// The email address of the user, or the typed text in its place; `None` if no email can confirm an address.
-    pub(super) email: Option<String>,
-    /// Whether the user may only confirm the current address.
-    pub(super) is_email_locked: bool,
-    /// The error for the address.
-    pub(super) email_error: Option<&'p str>,
-    pub(super) signed_in_as: String,
-    /// The address of the user's own pages.
-    pub(super) home: String,
-}
-
-/// An authenticator app, a passkey, a security key or a remembered device.
-pub(super) struct ListedFactor {
-    pub(super) id: String,
-    pub(super) icon: &'static str,
-    pub(super) label: String,
-    /// The kind, and the day on which it was added.
-    pub(super) about: String,
-}
-
 /// A passkey or security key that the browser will create.
 #[derive(Template)]
 #[template(path = "new_passkey.html", config = "openid/pages/askama.toml")]
@@ -317,6 +276,9 @@ pub(super) struct NewPassword<'p> {
     pub(super) error: Option<&'p str>,
     /// The faults of the new password.
     pub(super) faults: &'p [String],
+    /// Set if the user can choose a passkey instead.
+    pub(super) passkeys: Option<&'p Elsewhere>,
+    pub(super) passkey_error: Option<&'p str>,
 }
 
 /// One field, and a button that requests an email or sends the code from it.
@@ -374,6 +336,9 @@ pub(super) struct NewUser<'p> {
     pub(super) hint: String,
     /// The faults of the password.
     pub(super) faults: &'p [String],
+    /// Set if the user can choose a passkey instead.
+    pub(super) passkeys: Option<&'p Elsewhere>,
+    pub(super) passkey_error: Option<&'p str>,
 }
 
 /// The consent page.

@@ -34,6 +34,8 @@ struct SignInFlow {
     flow: Option<String>,
     /// The next step of the sign-in: see [`super::factor`].
     ways: Option<String>,
+    /// The link of a new user.
+    t: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -50,12 +52,14 @@ pub(super) fn is_security_key(call: &Call) -> Result<bool, Problem> {
 /// The data that the script needs to ask the browser for a passkey.
 pub(super) async fn request(api: &Api, call: &Call, account: &str) -> Answer {
     let (_, account, _) = issuer_urls(api, call, account, Consistency::Bounded(MAX_STALENESS)).await?;
-    let ((SignInFlow { flow, ways }, _), deadline) = (call.form_with_resources()?, call.context.deadline);
-    let request = match flow.as_deref() {
-        Some(flow) if ways.as_deref() == Some(NEW_FACTOR) => {
+    let ((SignInFlow { flow, ways, t: link }, _), deadline) =
+        (call.form_with_resources()?, call.context.deadline);
+    let request = match (link, flow.as_deref()) {
+        (Some(link), _) => api.app.request_passkey_for_link(account, &link, &call.request_once()).await?,
+        (None, Some(flow)) if ways.as_deref() == Some(NEW_FACTOR) => {
             api.app.first_passkey(account, flow, is_security_key(call)?, deadline).await?
         }
-        flow => api.app.passkey_request(account, flow, deadline).await?,
+        (None, flow) => api.app.passkey_request(account, flow, deadline).await?,
     };
     Ok(reply(StatusCode::OK, &for_script(&request)))
 }

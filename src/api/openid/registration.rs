@@ -2,18 +2,20 @@
 
 use serde::Deserialize;
 use warp::http::StatusCode;
+use warp::reply::Response;
 
 use super::authorize::{invalid_request_page, signed_in_as};
 use super::factor::{PendingSignIn, ask_factor};
 use super::links::{brought_back, expired_link_page};
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewUser, OneField, with_script};
+use super::passkeys::Elsewhere;
 use super::pending::{PendingRequest, pending_request};
 use super::providers::by_domain;
 use super::sign_in::{complete_sign_in, open_session, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
-use super::{redirect, way_back};
+use super::{first_passkey, passkeys, redirect, way_back};
 use crate::app::accounts::Person;
 use crate::app::links::NewPerson;
 use crate::app::passwords::WantedPassword;
@@ -22,7 +24,7 @@ use crate::auth::password::Password;
 use crate::call::Call;
 use crate::domain::federation::exclusive;
 use crate::domain::settings::{self, Registration};
-use crate::domain::user::{self, User};
+use crate::domain::user;
 use crate::domain::{
     Email, Label, Rejection, UserId, UserName, level, mail, readable, self_service, sign_in,
 };
@@ -42,6 +44,14 @@ pub(super) struct Names {
     pub(super) last_name: String,
 }
 
+/// The same names, once they are valid.
+#[derive(Default)]
+pub(super) struct TypedNames {
+    pub(super) name: Option<UserName>,
+    pub(super) first_name: Option<Label>,
+    pub(super) last_name: Option<Label>,
+}
+
 #[derive(Deserialize)]
 struct Chosen {
     new: Option<Secret<String>>,
@@ -55,6 +65,7 @@ struct Faults {
     first_name: Option<&'static str>,
     last_name: Option<&'static str>,
     password: Vec<String>,
+    passkey: Option<String>,
 }
 
 /// The target and the hidden fields of a form for a new user.
@@ -65,6 +76,7 @@ struct Form {
     has_address: bool,
     /// The username that an invitation sets.
     fixed_name: Option<UserName>,
+    passkeys: Option<Elsewhere>,
 }
 
 /// Whether people can register themselves here.
@@ -149,6 +161,8 @@ fn user_page(visit: &Visit<'_>, status: StatusCode, form: &Form, names: &Names, 
         last_name_error: wrong.last_name,
         hint: password_hint(visit)?,
         faults: &wrong.password,
+        passkeys: form.passkeys.as_ref(),
+        passkey_error: wrong.passkey.as_deref(),
     };
     visit.show(status, &page).map(with_script)
 }
@@ -244,22 +258,39 @@ pub(super) async fn accept(
 ) -> Answer {
     let (names, _): (Names, _) = visit.call.form_with_resources()?;
     let form = Form::by_link(&visit, token)?;
-    let person = match read(&visit, &names)? {
-        Ok(person) => person,
-        Err(wrong) => return user_page(&visit, StatusCode::UNPROCESSABLE_ENTITY, &form, &names, &wrong),
+    let again = |wrong| user_page(&visit, StatusCode::UNPROCESSABLE_ENTITY, &form, &names, &wrong);
+
+    let failure = if let Some(passkey) = passkeys::answer(visit.call)? {
+        let typed = match read_names(&visit, &names)? {
+            Ok(typed) => typed,
+            Err(wrong) => return again(wrong),
+        };
+        match first_passkey::join(&visit, token, typed, passkey, request).await {
+            Ok(joined) => return Box::pin(first_passkey::welcome(visit, pending, &joined, request)).await,
+            Err(failure) => failure,
+        }
+    } else {
+        let person = match read(&visit, &names)? {
+            Ok(person) => person,
+            Err(wrong) => return again(wrong),
+        };
+        let chosen = person.password.password.clone();
+        match visit.api.app.accept_invitation(visit.account, token, person, request).await {
+            Ok((id, done)) => return welcome(visit, pending, id, &done, chosen).await,
+            Err(failure) => failure,
+        }
     };
-    let chosen = person.password.password.clone();
-    match visit.api.app.accept_invitation(visit.account, token, person, request).await {
-        Ok((id, done)) => welcome(visit, pending, id, &done, chosen).await,
-        Err(Failure::Rejected(Rejection::LinkExpired | Rejection::RegistrationClosed)) => {
-            expired_link_page(&visit, &pending, token)
-        }
-        // The account has stopped accepting the domain.
-        Err(Failure::Rejected(Rejection::Invalid { field, .. })) if field == "email" => {
-            expired_link_page(&visit, &pending, token)
-        }
-        Err(Failure::Rejected(Rejection::EmailTaken)) => address_taken_page(&visit, &pending),
-        Err(failure) => refuse(&visit, &form, &names, failure),
+
+    // With an invalid `email`, the account has stopped accepting the domain.
+    let is_over =
+        matches!(failure, Failure::Rejected(Rejection::LinkExpired | Rejection::RegistrationClosed))
+            || matches!(&failure, Failure::Rejected(Rejection::Invalid { field, .. }) if field == "email");
+    if is_over {
+        expired_link_page(&visit, &pending, token)
+    } else if failure == Failure::Rejected(Rejection::EmailTaken) {
+        address_taken_page(&visit, &pending)
+    } else {
+        refuse(&visit, &form, &names, failure)
     }
 }
 
@@ -291,28 +322,38 @@ pub(super) fn address_taken_page(visit: &Visit<'_>, pending: &PendingRequest) ->
 
 /// The typed data except the address, or the errors for them.
 fn read(visit: &Visit<'_>, names: &Names) -> Result<Result<NewPerson, Faults>, Problem> {
-    let (t, (Chosen { new }, _)) = (visit.texts, visit.call.form_with_resources()?);
+    let (Chosen { new }, _) = visit.call.form_with_resources()?;
+    let policy = password_policy_of_pages(visit)?;
+    let password = new.and_then(|new| WantedPassword::parse(new, policy).ok());
+
+    Ok(match (read_names(visit, names)?, password) {
+        (Ok(TypedNames { name, first_name, last_name }), Some(password)) => {
+            Ok(NewPerson { name, first_name, last_name, password })
+        }
+        (Err(wrong), Some(_)) => Err(wrong),
+        (typed, None) => Err(Faults {
+            password: vec![visit.texts.enter_password.to_owned()],
+            ..typed.err().unwrap_or_default()
+        }),
+    })
+}
+
+fn read_names(visit: &Visit<'_>, names: &Names) -> Result<Result<TypedNames, Faults>, Problem> {
+    let t = visit.texts;
     let name = given(Some(&names.name), UserName::parse).map_err(|_| t.bad_name);
     let may_choose = self_service::of(&visit.view, visit.account)?.changes_names;
     let name = if may_choose || name == Ok(None) { name } else { Err(t.administrator_only) };
     let [first_name, last_name] =
         [&names.first_name, &names.last_name].map(|text| given(Some(text), Label::parse));
-    let policy = password_policy_of_pages(visit)?;
-    let password = new.map(|new| WantedPassword::parse(new, policy));
-    Ok(match (name, first_name, last_name, password) {
-        (Ok(name), Ok(first_name), Ok(last_name), Some(Ok(password))) => {
-            Ok(NewPerson { name, first_name, last_name, password })
-        }
-        (name, first_name, last_name, password) => {
-            let is_good = matches!(password, Some(Ok(_)));
-            Err(Faults {
-                email: None,
-                name: name.err(),
-                first_name: first_name.is_err().then_some(t.bad_text),
-                last_name: last_name.is_err().then_some(t.bad_text),
-                password: if is_good { Vec::new() } else { vec![t.enter_password.to_owned()] },
-            })
-        }
+
+    Ok(match (name, first_name, last_name) {
+        (Ok(name), Ok(first_name), Ok(last_name)) => Ok(TypedNames { name, first_name, last_name }),
+        (name, first_name, last_name) => Err(Faults {
+            name: name.err(),
+            first_name: first_name.is_err().then_some(t.bad_text),
+            last_name: last_name.is_err().then_some(t.bad_text),
+            ..Faults::default()
+        }),
     })
 }
 
@@ -326,6 +367,9 @@ fn refuse(visit: &Visit<'_>, form: &Form, names: &Names, failure: Failure) -> An
         wrong.name = Some(t.taken);
     } else if let Failure::WeakPassword(breaches) = &failure {
         wrong.password = faults(t, breaches);
+    } else if passkeys::answer(visit.call)?.is_some() {
+        let refusal = first_passkey::explain(visit, &failure).ok_or(failure)?;
+        (status, wrong.passkey) = (refusal.status, Some(refusal.text));
     } else {
         let refusal = refusal(visit, &failure).ok_or(failure)?;
         (status, wrong.password) = (refusal.status, vec![refusal.text]);
@@ -341,13 +385,11 @@ pub(super) async fn welcome(
     done: &Done,
     password: Password,
 ) -> Answer {
-    let t = visit.texts;
-    let user = user::find(&done.view, visit.account, id)?.map(|row| row.value);
-    let Some(user) = user.filter(User::is_active) else {
-        let message = MessagePage { title: t.registered, text: &approval_hint(&visit)?, on: None };
-        return visit.message_page(StatusCode::OK, message);
-    };
-    let login = user.login();
+    if let Some(page) = explain_if_waiting(&visit, done, id)? {
+        return Ok(page);
+    }
+
+    let login = user::find(&done.view, visit.account, id)?.map(|row| row.value.login()).unwrap_or_default();
     let signed_in = open_session(&visit, &pending, &login, password, false).await;
     match signed_in {
         Ok(tokens) => complete_sign_in(visit, tokens, false, |visit| resume(visit, pending)).await,
@@ -360,13 +402,29 @@ pub(super) async fn welcome(
             };
             ask_factor(&visit, &pending, sign_in, &challenge).await
         }
-        Err(_) => {
-            let on = pending.through(&visit, "sign-in");
-            let message =
-                MessagePage { title: t.registered, text: t.not_signed_in, on: Some((&on, t.sign_in)) };
-            visit.message_page(StatusCode::OK, message)
-        }
+        Err(_) => not_signed_in_page(&visit, &pending),
     }
+}
+
+/// The page for a new user whom an administrator must approve first.
+pub(super) fn explain_if_waiting(
+    visit: &Visit<'_>,
+    done: &Done,
+    id: UserId,
+) -> Result<Option<Response>, Problem> {
+    if user::find(&done.view, visit.account, id)?.is_some_and(|row| row.value.is_active()) {
+        return Ok(None);
+    }
+    let message = MessagePage { title: visit.texts.registered, text: &approval_hint(visit)?, on: None };
+    visit.message_page(StatusCode::OK, message).map(Some)
+}
+
+pub(super) fn not_signed_in_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
+    let (t, on) = (visit.texts, pending.through(visit, "sign-in"));
+    visit.message_page(
+        StatusCode::OK,
+        MessagePage { title: t.registered, text: t.not_signed_in, on: Some((&on, t.sign_in)) },
+    )
 }
 
 /// Says that a user awaits approval, and how they will hear of it.
@@ -389,7 +447,7 @@ pub(super) fn awaits_approval(visit: &Visit<'_>, login: &str) -> Result<bool, Pr
 }
 
 /// Continues the request. A browser that has none gets a link to the application.
-fn resume(visit: &Visit<'_>, pending: PendingRequest) -> Answer {
+pub(super) fn resume(visit: &Visit<'_>, pending: PendingRequest) -> Answer {
     let (PendingRequest::Return(_), Some(browser)) = (&pending, &visit.browser) else {
         return pending.resume(visit);
     };
@@ -402,13 +460,19 @@ impl Form {
     fn of(visit: &Visit<'_>, pending: &PendingRequest) -> Result<Self, Problem> {
         let local = by_domain::local_field(visit.is_local);
         let hidden = pending.hidden().into_iter().chain(local).chain([visit.once()?]).collect();
-        Ok(Self { action: "registration", hidden, has_address: false, fixed_name: None })
+        Ok(Self { action: "registration", hidden, has_address: false, fixed_name: None, passkeys: None })
     }
 
     fn by_link(visit: &Visit<'_>, token: &str) -> Result<Self, Problem> {
         let mut hidden = brought_back(visit, token, "invitation");
         hidden.extend(by_domain::local_field(visit.is_local));
         let fixed_name = visit.api.app.invited_name(&visit.view, visit.account, token)?;
-        Ok(Self { action: "link", hidden, has_address: true, fixed_name })
+        Ok(Self {
+            action: "link",
+            hidden,
+            has_address: true,
+            fixed_name,
+            passkeys: first_passkey::offer(visit, token)?,
+        })
     }
 }

@@ -1,7 +1,5 @@
 //! Remembered devices: a checkbox in the second step of a sign-in, so that the next sign-ins need no second factor.
 
-use super::factors::day;
-use super::pages::ListedFactor;
 use super::passkeys::suggested_name;
 use super::pending::PendingRequest;
 use super::providers::pending_link;
@@ -9,11 +7,9 @@ use super::sign_in::in_time;
 use super::texts::fill;
 use super::visit::Visit;
 use crate::app::factors::DeviceCookie;
-use crate::app::openid::authorize::Browser;
 use crate::app::tokens::Tokens;
 use crate::app::{Caller, Failure, Request};
-use crate::domain::factor::{self, RememberedDevice};
-use crate::domain::{Label, Principal, sign_in};
+use crate::domain::{Label, sign_in};
 use crate::http::problem::Problem;
 
 /// The checkbox.
@@ -67,16 +63,4 @@ pub(super) async fn or_on_device(
         }
         (opened, _) => opened,
     }
-}
-
-/// The remembered devices of the signed-in user, for a list on a page.
-pub(super) fn listed(visit: &Visit<'_>, browser: &Browser) -> Result<Vec<ListedFactor>, Problem> {
-    let Principal::User(user) = browser.session.principal else { return Ok(Vec::new()) };
-    let now = visit.api.app.now(&visit.view);
-    let item = |device: RememberedDevice| {
-        let (since, label) = (day(device.created_at), device.label.to_string());
-        let label = if label.is_empty() { since.clone() } else { label };
-        ListedFactor { id: device.id.to_string(), icon: "browser", label, about: since }
-    };
-    Ok(factor::devices_of(&visit.view, visit.account, user, now)?.into_iter().map(item).collect())
 }

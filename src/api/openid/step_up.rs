@@ -1,10 +1,10 @@
-//! Step-up authentication on the page of second factors: a new sign-in, or a code from an email, before a change.
+//! Step-up authentication before a change of factors: a new sign-in, or a code from an email.
 
 use serde::Deserialize;
 use warp::http::StatusCode;
 use warp::reply::Response;
 
-use super::factors::{Step, back};
+use super::factors::{Step, back, has_password};
 use super::pages::StepUpCode;
 use super::pending::PendingRequest;
 use super::providers::ask_for_provider_mfa;
@@ -44,9 +44,14 @@ pub(super) fn sign_in_again(visit: &Visit<'_>, caller: &Caller) -> Answer {
         let (pending, notice) = (PendingRequest::step_up(needs_factor), Notice::sign_in_again(visit));
         return sign_in_page_with(visit, StatusCode::OK, &pending, None, Some(notice));
     }
+    let t = visit.texts;
     let typed = SignInInput {
         login: caller.name(),
-        error: Some(visit.texts.sign_in_again),
+        error: Some(if has_password(&visit.view, visit.account, user)? {
+            t.sign_in_again
+        } else {
+            t.sign_in_anew
+        }),
         ..SignInInput::default()
     };
     sign_in_page(visit, StatusCode::OK, &PendingRequest::step_up(needs_factor), Some(typed))

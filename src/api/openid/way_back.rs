@@ -9,7 +9,6 @@ use warp::reply::Response;
 
 use super::pending::{PendingRequest, Purpose, pending_request};
 use super::visit::{Visit, cookie, cookie_name, host_of, is_secure, set_cookie};
-use crate::Answer;
 use crate::app::openid::IssuerUrls;
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::Return;
@@ -21,6 +20,7 @@ use crate::domain::saml::application;
 use crate::domain::{AccountId, Label};
 use crate::http::problem::Problem;
 use crate::http::query::{self, encode};
+use crate::{Answer, Api};
 
 /// An application that an administrator has registered. Pages link to no other.
 #[derive(Clone)]
@@ -157,6 +157,20 @@ pub(super) fn recall(visit: &mut Visit<'_>) -> Result<(), Problem> {
     let Named { client_id, site } = query::parse(stored(visit)).unwrap_or_default();
     visit.application = Application::find(visit, client_id.as_deref(), site.as_deref())?;
     Ok(())
+}
+
+/// The URL and the name of the application, for a page of My account whose query names one.
+pub async fn find_named(
+    api: &Api,
+    call: &Call,
+    account: AccountId,
+) -> Result<Option<(String, String)>, Problem> {
+    let Named { client_id: Some(id), .. } = call.query()? else { return Ok(None) };
+    let visit = Visit::new(api, call, account.as_str()).await?;
+    let Named { site, .. } = query::parse(stored(&visit)).unwrap_or_default();
+
+    let application = Application::find(&visit, Some(&id), site.as_deref())?;
+    Ok(application.and_then(|application| Some((application.url?, application.name))))
 }
 
 /// Deletes the cookie when its request gets a response: applications reject a second response with the same `state`.

@@ -40,6 +40,7 @@ pub mod failure;
 pub mod federation;
 pub mod feed;
 pub mod first;
+pub mod first_passkey;
 pub mod holders;
 mod hosted;
 pub mod idempotency;

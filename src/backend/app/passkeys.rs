@@ -226,7 +226,7 @@ impl App {
         step_up?;
         factor::check_room(&view, account, user)?;
         let owner = PasskeyUserHandle { account, user };
-        self.registration_options(&view, owner, caller.name(), is_security_key)
+        self.registration_options(&view, (owner, account.as_str()), caller.name(), is_security_key)
     }
 
     /// Like [`App::new_passkey`], for a user who adds a first factor during a sign-in.
@@ -246,13 +246,14 @@ impl App {
         let user = without_factor(&view, account, &flow)?;
         factor::check_room(&view, account, user.id)?;
         let owner = PasskeyUserHandle { account, user: user.id };
-        self.registration_options(&view, owner, &user.login(), is_security_key)
+        self.registration_options(&view, (owner, account.as_str()), &user.login(), is_security_key)
     }
 
-    fn registration_options(
+    /// The request opens only with the same `scope`.
+    pub(super) fn registration_options(
         &self,
         view: &View,
-        owner: PasskeyUserHandle,
+        (owner, scope): (PasskeyUserHandle, &str),
         login: &str,
         is_security_key: bool,
     ) -> Result<PasskeyRequest, Failure> {
@@ -261,8 +262,7 @@ impl App {
             relying_party(view)?.registration_options(owner, login, &known, is_security_key)?;
         let factor = FactorId::new(Mint::random().uuid()?);
         let new = NewPasskey { factor, user: owner.user, state, asked_at: self.now(view) };
-        let (key, account) = (self.sealing_key()?, owner.account.as_str());
-        let flow = sealed_value::seal(key, Purpose::NewPasskey, account, &new)?;
+        let flow = sealed_value::seal(self.sealing_key()?, Purpose::NewPasskey, scope, &new)?;
         Ok(PasskeyRequest { flow, public_key })
     }
 
@@ -301,13 +301,25 @@ impl App {
         flow: &str,
         credential: &Value,
     ) -> Result<(FactorId, Passkey), Failure> {
-        let (key, account) = (self.sealing_key()?, owner.account.as_str());
-        let new = sealed_value::open(key, Purpose::NewPasskey, account, flow);
+        let (user, factor, passkey) =
+            self.verify_new_passkey(view, owner.account.as_str(), flow, credential)?;
+        if user == owner.user { Ok((factor, passkey)) } else { Err(over().into()) }
+    }
+
+    /// The same, with the user for whom it was requested.
+    pub(super) fn verify_new_passkey(
+        &self,
+        view: &View,
+        scope: &str,
+        flow: &str,
+        credential: &Value,
+    ) -> Result<(UserId, FactorId, Passkey), Failure> {
+        let new = sealed_value::open(self.sealing_key()?, Purpose::NewPasskey, scope, flow);
         let new: NewPasskey = new.map_err(|_| over())?;
-        if new.user != owner.user || new.asked_at.plus(MADE_WITHIN) < self.now(view) {
+        if new.asked_at.plus(MADE_WITHIN) < self.now(view) {
             return Err(over().into());
         }
-        Ok((new.factor, relying_party(view)?.verify_registration(&new.state, credential)?))
+        Ok((new.user, new.factor, relying_party(view)?.verify_registration(&new.state, credential)?))
     }
 }
 

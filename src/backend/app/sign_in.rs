@@ -9,6 +9,7 @@
 
 use std::borrow::Cow;
 use std::sync::Arc;
+use std::time::Duration;
 
 use conclave_cluster::state::View;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,7 @@ use super::{App, Failure, Renewal, Request, refresh};
 use crate::auth::hasher::{Checked, Hasher};
 use crate::auth::password::Password;
 use crate::auth::token;
+use crate::domain::alert::block;
 use crate::domain::directory::ldap::{self, LdapProof};
 use crate::domain::federation::{Step, provider};
 use crate::domain::level::{DIRECTORY_PASSWORDS, ORDINARY_LIFE};
@@ -36,6 +38,7 @@ use crate::domain::{
     Reply, Resource, ServiceId, SessionId, Stored, UserId, account, password_source, service, settings, user,
 };
 use crate::leader::Gate;
+use crate::rate::{Allowance, Exceeded};
 use crate::replica::Consistency;
 
 /// The kind of refresh token that a sign-in issues.
@@ -193,7 +196,7 @@ impl App {
                 Purpose::Change => self.rows_for(request).await?,
             };
 
-            let Some(found) = find(&view, &who)? else {
+            let Some(found) = self.find_unless_blocked(&view, &who, request)? else {
                 match self.ask_other_sources(&view, &who, &password, purpose, request).await? {
                     OtherSource::Migrated => {}
                     OtherSource::LocalLogin(local) => who = Cow::Owned(local),
@@ -226,6 +229,35 @@ impl App {
             return opened?.ok_or_else(|| Rejection::BadCredentials.into());
         }
         Err(Rejection::BadCredentials.into())
+    }
+
+    /// No password from a blocked IP address is checked or counted. Without an account in the request, the block would reveal where
+    /// the login belongs, so that login is unknown instead.
+    fn find_unless_blocked(
+        &self,
+        view: &View,
+        who: &Who,
+        request: &Request,
+    ) -> Result<Option<LoginMatch>, Failure> {
+        if let Some(account) = who.account() {
+            self.check_not_blocked(view, account, request)?;
+            return Ok(find(view, who)?);
+        }
+        Ok(find(view, who)?.filter(|found| self.check_not_blocked(view, found.account, request).is_ok()))
+    }
+
+    pub(super) fn check_not_blocked(
+        &self,
+        view: &View,
+        account: AccountId,
+        request: &Request,
+    ) -> Result<(), Failure> {
+        let now = self.now(view);
+        let Some(block) = block::find_for(view, account, &request.origin, now)? else { return Ok(()) };
+
+        let retry_after = Duration::from_millis(block.expires_at.0.saturating_sub(now.0));
+        let allowance = Allowance { limit: 0, remaining: 0, reset_after: retry_after };
+        Err(Exceeded { allowance, retry_after }.into())
     }
 
     /// Asks the password source and then LDAP about a login that has no password here. Records a failed sign-in.

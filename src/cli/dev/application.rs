@@ -12,6 +12,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use askama::Template;
+use aws_lc_rs::constant_time::verify_slices_are_equal;
 use aws_lc_rs::digest;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -113,6 +114,8 @@ struct Site {
     nodes: Vec<SocketAddr>,
     /// `None` if the cluster sends its emails to another server.
     inbox: Option<Arc<Inbox>>,
+    /// Required to read the emails if other machines may reach the page: a password reset takes over any user.
+    inbox_key: Option<Secret<String>>,
     visitors: Mutex<BTreeMap<String, Visitor>>,
 }
 
@@ -143,6 +146,9 @@ const STYLE: &str = concat!(
 /// The end of a page, with the icons.
 const END: &str = concat!("<div hidden>", include_str!("../../api/ui/icons.svg"), "</div></body>");
 
+const VISITOR_COOKIE: &str = "demo";
+const INBOX_COOKIE: &str = "demo_inbox";
+
 /// More visitors than a development cluster has. Beyond this number, all of them must sign in again.
 const MAX_VISITORS: usize = 1_000;
 
@@ -162,6 +168,10 @@ struct Mails {
 }
 
 #[derive(Template)]
+#[template(path = "locked_inbox.html", config = "dev/pages/askama.toml")]
+struct LockedInbox;
+
+#[derive(Template)]
 #[template(path = "mail.html", config = "dev/pages/askama.toml")]
 struct Mail {
     mail: ParsedMail,
@@ -174,8 +184,9 @@ pub(super) async fn serve(
     issuers: String,
     nodes: Vec<SocketAddr>,
     inbox: Option<Arc<Inbox>>,
+    inbox_key: Option<Secret<String>>,
 ) {
-    let site = Arc::new(Site { application, issuers, nodes, inbox, visitors: Mutex::default() });
+    let site = Arc::new(Site { application, issuers, nodes, inbox, inbox_key, visitors: Mutex::default() });
     let query = warp::query::raw().or(warp::any().map(String::new)).unify();
     let routes = warp::get().and(warp::path::full()).and(query).and(warp::header::headers_cloned()).then(
         move |path: warp::path::FullPath, query: String, headers: HeaderMap| {
@@ -196,7 +207,7 @@ impl Site {
 
         // The browser must return to the host that has its cookie.
         let own = format!("http://{host}");
-        let visitor = visitor(headers);
+        let visitor = read_cookie(headers, VISITOR_COOKIE);
         let known = visitor.as_ref().and_then(|id| self.visitors().get(id).cloned());
         let is_signed_in = known.as_ref().is_some_and(|known| !known.id_token.is_empty());
 
@@ -211,7 +222,7 @@ impl Site {
             // From a second tab, or after the Back button.
             "/callback" if is_signed_in => redirect("/"),
             "/callback" => match self.callback(&own, query, visitor).await {
-                Ok(id) => with_cookie(redirect("/"), &id),
+                Ok(id) => with_cookie(redirect("/"), VISITOR_COOKIE, &id),
                 Err(error) => self.show(None, Some(&error)),
             },
             "/sign-out" => {
@@ -224,13 +235,23 @@ impl Site {
                 ];
                 redirect(&format!("{}/logout?{}", self.issuer(), encode(&parameters)))
             }
-            _ => self.mails(path).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response()),
+            _ => self.mails(path, query, headers).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response()),
         }
     }
 
     /// Returns the list of emails, or one of them.
-    fn mails(&self, path: &str) -> Option<Response> {
+    fn mails(&self, path: &str, query: &str, headers: &HeaderMap) -> Option<Response> {
         let (inbox, rest) = (self.inbox.as_ref()?, path.strip_prefix("/mails")?);
+        if let Some(key) = self.inbox_key.as_ref().map(Secret::expose) {
+            let is_key = |given: &str| verify_slices_are_equal(given.as_bytes(), key.as_bytes()).is_ok();
+            if query.strip_prefix("key=").is_some_and(is_key) {
+                return Some(with_cookie(redirect("/mails"), INBOX_COOKIE, key));
+            }
+            if !read_cookie(headers, INBOX_COOKIE).is_some_and(|given| is_key(&given)) {
+                return Some(page(StatusCode::FORBIDDEN, &LockedInbox));
+            }
+        }
+
         if rest.is_empty() {
             return Some(page(StatusCode::OK, &Mails { mails: inbox.list() }));
         }
@@ -284,7 +305,7 @@ impl Site {
             visitors.clear();
         }
         visitors.insert(state.clone(), Visitor { verifier, ..Visitor::default() });
-        with_cookie(redirect(&to), &state)
+        with_cookie(redirect(&to), VISITOR_COOKIE, &state)
     }
 
     /// Redeems the code from the browser, and requests the claims of its user.
@@ -356,14 +377,14 @@ fn members(object: &Value) -> Vec<(String, String)> {
     object.as_object().into_iter().flatten().map(|(name, value)| (name.clone(), shown(value))).collect()
 }
 
-fn visitor(headers: &HeaderMap) -> Option<String> {
+fn read_cookie(headers: &HeaderMap, wanted: &str) -> Option<String> {
     let cookies = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
     let mut pairs = cookies.flat_map(|text| text.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.find(|(name, _)| *name == "demo").map(|(_, value)| value.to_owned())
+    pairs.find(|(name, _)| *name == wanted).map(|(_, value)| value.to_owned())
 }
 
-fn with_cookie(mut response: Response, id: &str) -> Response {
-    if let Ok(cookie) = HeaderValue::from_str(&format!("demo={id}; Path=/; HttpOnly; SameSite=Lax")) {
+fn with_cookie(mut response: Response, name: &str, value: &str) -> Response {
+    if let Ok(cookie) = HeaderValue::from_str(&format!("{name}={value}; Path=/; HttpOnly; SameSite=Lax")) {
         response.headers_mut().insert(SET_COOKIE, cookie);
     }
     response

@@ -220,9 +220,6 @@ async fn live(
         Some(application) => show(nodes.started(), folder, application, &mut greeting).await,
         None => None,
     };
-    if is_published(folder) {
-        greeting.push_str("\n  Whoever reaches this container can read all emails, and so take over any user.\n  Publish its ports only on 127.0.0.1, and do not use --network host.\n");
-    }
     greeting.push_str("\n  Ctrl-C stops all nodes; the data stays.\n\n");
     say(greeting.strip_suffix('\n').unwrap_or(&greeting));
     tokio::select! {
@@ -268,13 +265,15 @@ async fn show(
     };
     let site = format!("http://localhost:{port}");
     let inbox = Inbox::open(folder, &config).await;
+    let inbox_key = is_published(folder).then(random_password).transpose().ok()?;
+    let query = inbox_key.as_ref().map(|key| format!("?key={}", key.expose())).unwrap_or_default();
     let _ = match &inbox {
-        Ok(_) => writeln!(greeting, "  Emails to your users: {site}/mails"),
+        Ok(_) => writeln!(greeting, "  Emails to your users: {site}/mails{query}"),
         Err(error) => writeln!(greeting, "  Emails to your users are not shown: {error}"),
     };
     let _ = writeln!(greeting, "  See it work: {site}");
     let nodes = nodes.iter().map(|node| node.http).collect();
-    Some(application::serve(listener, application, issuers, nodes, inbox.ok()))
+    Some(application::serve(listener, application, issuers, nodes, inbox.ok(), inbox_key))
 }
 
 /// Sets the URL that all issuers begin with, and replaces that of an earlier start.

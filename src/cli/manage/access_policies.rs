@@ -129,7 +129,10 @@ const COLUMNS: Columns = &[
     ("APPLICATIONS", |policy| text(policy, "applications")),
     ("ADMINISTRATION", |policy| text(policy, "administration")),
     ("OUTSIDE", |policy| text(policy, "outside")),
-    ("REQUIRE", |policy| text(policy, "require")),
+    ("REQUIRE", |policy| {
+        let level = text(policy, "require");
+        LEVELS.iter().find(|(_, name)| *name == level).map_or(level, |(word, _)| (*word).to_owned())
+    }),
     ("MAX AGE", |policy| text(policy, "max_age_s")),
     ("EXEMPT GROUPS", |policy| list(policy, "except_groups").len().to_string()),
 ];

@@ -11,6 +11,7 @@ use crate::Failure;
 
 pub(super) const EXAMPLES: &str = "Examples:
   conclave alert list
+  conclave alert block 203.0.113.7
   conclave alert dismiss 1042
   conclave alert settings --email true";
 
@@ -23,6 +24,18 @@ pub(crate) enum AlertCommand {
         /// ID of the alert.
         id: u64,
     },
+    /// Block passwords from an IP address for 7 days.
+    Block {
+        /// An IPv6 address blocks its /64.
+        address: String,
+    },
+    /// Unblock an IP address.
+    Unblock {
+        /// The blocked address.
+        address: String,
+    },
+    /// List the blocked IP addresses.
+    Blocked,
     /// Show or change when failed sign-ins raise an alert.
     Settings(AlertSettingsArgs),
 }
@@ -51,13 +64,24 @@ const COLUMNS: Columns = &[
     ("SUMMARY", |alert| text(alert, "is_summary")),
 ];
 
+const BLOCKED: &str = "blocked-addresses";
+const BLOCK_COLUMNS: Columns =
+    &[("IP ADDRESS", |block| text(block, "address")), ("UNTIL", |block| text(block, "expires_at"))];
+
 pub(super) async fn run(api: &mut Connection, command: AlertCommand) -> Result<(), Failure> {
     match command {
-        AlertCommand::List => {
-            let page = api.send(get(&["alerts"])).await?;
-            let mut listing = Listing::new(COLUMNS, api.prints_json);
-            listing.add(items(&page))?;
-            listing.finish()
+        AlertCommand::List => list(api, "alerts", COLUMNS).await,
+        AlertCommand::Blocked => list(api, BLOCKED, BLOCK_COLUMNS).await,
+        AlertCommand::Block { address } => {
+            api.change(
+                Request::new(Method::PUT, &[BLOCKED, &address]),
+                &format!("Blocked {address} for 7 days"),
+            )
+            .await
+        }
+        AlertCommand::Unblock { address } => {
+            api.change(Request::new(Method::DELETE, &[BLOCKED, &address]), &format!("Unblocked {address}"))
+                .await
         }
         AlertCommand::Dismiss { id } => {
             let request = Request::new(Method::DELETE, &["alerts", id.to_string().as_str()]);
@@ -65,6 +89,13 @@ pub(super) async fn run(api: &mut Connection, command: AlertCommand) -> Result<(
         }
         AlertCommand::Settings(args) => configure(api, args).await,
     }
+}
+
+async fn list(api: &mut Connection, collection: &str, columns: Columns) -> Result<(), Failure> {
+    let page = api.send(get(&[collection])).await?;
+    let mut listing = Listing::new(columns, api.prints_json);
+    listing.add(items(&page))?;
+    listing.finish()
 }
 
 async fn configure(api: &mut Connection, args: AlertSettingsArgs) -> Result<(), Failure> {

@@ -58,7 +58,7 @@ pub(crate) enum UserCommand {
     },
     /// Restore a user who was deleted in the console or with `--restorable`.
     Restore(UserArg),
-    /// Invite people by email. They choose their own password.
+    /// Invite people by email. They choose a passkey or a password.
     Invite {
         /// Email addresses.
         #[arg(required = true, value_name = "EMAIL")]
@@ -66,6 +66,9 @@ pub(crate) enum UserCommand {
         /// Username of the new user; only with a single address.
         #[arg(long, alias = "username")]
         name: Option<String>,
+        /// ID of the application that the email names, and to which the new user continues.
+        #[arg(long, value_name = "ID")]
+        application: Option<String>,
         #[command(flatten)]
         access: Access,
         #[command(flatten)]
@@ -252,8 +255,9 @@ pub(super) async fn run(api: &mut Connection, command: UserCommand) -> Result<()
         }
         UserCommand::Delete { user, restorable: true } => user_deletion::schedule(api, &user.user).await,
         UserCommand::Restore(UserArg { user }) => user_deletion::restore(api, &user).await,
-        UserCommand::Invite { emails, name, access, end, set } => {
-            let body = access.body().list("emails", &emails).with("name", name);
+        UserCommand::Invite { emails, name, application, access, end, set } => {
+            let body =
+                access.body().list("emails", &emails).with("name", name).with("application", application);
             invite(api, body.with("user_expires_at", end.expires).finish(&set)?, end).await
         }
         UserCommand::Disable(UserArg { user }) => offboarding::disable(api, &user).await,

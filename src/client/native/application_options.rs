@@ -55,6 +55,9 @@ pub struct ApplicationOptions {
     /// Whether a session ends when its user loses any group or role that its claims have named.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revoke_on_lost_claims: Option<bool>,
+    /// Whether it keeps no accounts of its own, so that an offboarding lists it only if the user has opened it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keeps_no_accounts: Option<bool>,
     /// Whether its URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_http: Option<bool>,

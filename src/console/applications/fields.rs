@@ -46,6 +46,7 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
     fields.retain(|field| field.name != CONTACT_URL.name || level >= level::CONTACT_URLS);
     fields.retain(|field| field.name != WITHHOLD_SCOPES.name || level >= level::EARLIER_DEFAULTS);
     fields.retain(|field| field.name != REVOKE_ON_LOST_CLAIMS.name || level >= level::CLAIMED_GRANTS);
+    fields.retain(|field| field.name != KEEPS_NO_ACCOUNTS.name || level >= level::ACCOUNTLESS_CLIENTS);
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
 
     if is_fapi {
@@ -100,7 +101,7 @@ const FIXED_BY_FAPI: [&str; 8] = [
     compatibility::REDIRECT_PREFIXES.name,
 ];
 
-const ALL: [(Tab, Field); 58] = [
+const ALL: [(Tab, Field); 59] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -109,6 +110,7 @@ const ALL: [(Tab, Field); 58] = [
     (Tab::Flows, REDIRECT_URIS),
     (Tab::Flows, LOGOUT_URIS),
     (Tab::Flows, BACKCHANNEL_LOGOUT_URI),
+    (Tab::Flows, KEEPS_NO_ACCOUNTS),
     (Tab::Flows, PKCE),
     (Tab::Flows, CONSENT),
     (Tab::Flows, REQUIRE_PAR),
@@ -284,6 +286,12 @@ const ALGORITHM: Field = Field::new(
     "Signing algorithm",
     Choice(&[("RS256", "RS256"), ("ES256", "ES256")]),
     "ES256 is faster to sign, but not every library accepts it.",
+);
+const KEEPS_NO_ACCOUNTS: Field = Field::new(
+    "keeps_no_accounts",
+    "Keeps no accounts",
+    FLAG,
+    "Such as a CLI or a mobile app. The offboarding of a user who never opened it leaves it out.",
 );
 const REVOKE_ON_LOST_CLAIMS: Field = Field::new(
     "revoke_on_lost_claims",

@@ -32,7 +32,7 @@ const USER_ATTRIBUTES: Field = Field::new(
     "user_attributes",
     "Use the attributes of users",
     FLAG,
-    "Serves their uidNumber, gidNumber, homeDirectory, loginShell and sshPublicKey. It requires POSIX attributes and both ranges.",
+    "Serves their uidNumber, gidNumber, homeDirectory, loginShell and sshPublicKey. It requires POSIX attributes and both ranges. Values from Keycloak or from before 0.7.0 also require posixUnverified: false.",
 );
 
 const NUMBER: Input = Input::Number(1, MAX_NUMBER as u64, "");

@@ -199,7 +199,9 @@ fn describe_references(page: &Page<'_>, group: GroupId) -> Result<Vec<String>, P
 
 pub(super) async fn delete(page: &Page<'_>) -> Answer {
     let Stored { value: Group { id: group, name, .. }, .. } = existing(&page.permit()?, page.call)?;
-    page.execute(Action::Group(GroupCommand::Delete { group })).await?;
+    let done = page.execute(Action::Group(GroupCommand::Delete { group })).await?;
+    super::managers::delete_role(page, &done.view, group).await?;
+
     let message = format!("The group {} was deleted.", quoted(name.as_str()));
     page.done(&format!("/console/{}/groups", page.account), &message, None)
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use askama::Template;
+use conclave_cluster::state::View;
 
 use super::{existing, page_of};
 use crate::api::Answer;
@@ -175,6 +176,23 @@ fn prepare_role(page: &Page<'_>, rows: &dyn Read, group: &Group) -> Result<Vec<A
     let advice =
         format!("The role {name} does not only manage this group. Assign it on its own page, or delete it.");
     Err(Problem::bad_request("role_changed", advice))
+}
+
+/// Deletes the role of a group that has just been deleted, unless it has got another use, or the user may not delete roles.
+pub(super) async fn delete_role(page: &Page<'_>, rows: &View, group: GroupId) -> Result<(), Problem> {
+    let role = name_role(group)?;
+    let Some(stored) = role::find(rows, page.account, &role)? else { return Ok(()) };
+    let nothing = Manages::Named { roles: BTreeSet::new(), groups: BTreeSet::new() };
+    let manages = delegation::of_role(rows, page.account, &role)?;
+
+    if stored.value.permissions.is_empty()
+        && manages.is_none_or(|manages| manages == nothing)
+        && page.holds(permission::WRITE_ROLES)?
+    {
+        // The group is gone either way, and the role gives nothing.
+        let _ = page.submit(&page.request()?.step(1), Action::DeleteRole { role }).await;
+    }
+    Ok(())
 }
 
 fn name_role(group: GroupId) -> Result<RoleName, Problem> {

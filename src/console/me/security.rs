@@ -12,7 +12,7 @@ use crate::domain::directory::ldap;
 use crate::domain::factor::{self, Factor, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey, RememberedDevice};
 use crate::domain::federation::exclusive;
 use crate::domain::sign_in::{Kind, allows};
-use crate::domain::{DeviceId, FactorId, Rejection, user};
+use crate::domain::{DeviceId, FactorId, Rejection, mail, readable, self_service, user};
 
 #[derive(Template)]
 #[template(path = "security.html", config = "me/pages/askama.toml")]
@@ -29,6 +29,22 @@ struct SecurityPage {
     /// False for the user of an exclusive provider.
     takes_password: bool,
     is_password_in_directory: bool,
+    /// `None` if the cluster sends no emails.
+    email: Option<RecoveryEmail>,
+    /// The URL and the text of the button that leads back to the application where the user came from.
+    way_back: Option<(String, String)>,
+}
+
+struct RecoveryEmail {
+    address: Option<String>,
+    is_confirmed: bool,
+    may_change: bool,
+}
+
+impl RecoveryEmail {
+    const fn needs_confirmation(&self) -> bool {
+        self.address.is_some() && !self.is_confirmed
+    }
 }
 
 /// Whether sign-ins need a second step, and which factors the user can add.
@@ -36,6 +52,7 @@ struct SecurityPage {
 pub(super) struct Protection {
     pub(super) is_on: bool,
     pub(super) has_password: bool,
+    pub(super) has_passkey: bool,
     pub(super) summary: &'static str,
     pub(super) takes_app: bool,
     pub(super) takes_passkey: bool,
@@ -48,6 +65,7 @@ struct ListedFactor {
     label: String,
     /// The kind, or the masked number of a phone.
     kind: String,
+    is_synced: bool,
     used: Option<When>,
 }
 
@@ -69,7 +87,8 @@ impl Protection {
         Ok(Self {
             is_on,
             has_password,
-            summary: me.t.describe_factors(is_on, has_password),
+            summary: me.t.describe_factors(is_on, has_password && (!is_on || apps + phones > 0)),
+            has_passkey: passkeys > 0,
             takes_app: apps < MAX_TOTP && allows(rows, account, Kind::Totp)?,
             takes_passkey: passkeys < MAX_PASSKEYS
                 && me.page.app.has_passkeys(rows)
@@ -89,8 +108,16 @@ impl ListedFactor {
             FactorKind::Sms(_) => factor.active_phone()?.masked(),
             FactorKind::Totp(_) | FactorKind::RecoveryCodes(_) => return None,
         };
+        let is_synced = matches!(factor.kind, FactorKind::Passkey(Passkey { is_backed_up: true, .. }));
         let used = factor.used_at.map(|at| me.when(at));
-        Some(Self { id: factor.id, icon: icon_of(factor), label: factor.label.to_string(), kind, used })
+        Some(Self {
+            id: factor.id,
+            icon: icon_of(factor),
+            label: factor.label.to_string(),
+            kind,
+            is_synced,
+            used,
+        })
     }
 }
 
@@ -103,7 +130,23 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
         let label = if device.label.as_str().is_empty() { me.t.browser } else { device.label.as_str() };
         ListedDevice { id: device.id, label: label.to_owned(), since: me.when(device.created_at) }
     };
+    let application = Box::pin(way_back::find_named(page.api, page.call, page.account)).await?;
+    let is_withheld = page.caller.is_withheld(page.view)?;
+    let email = RecoveryEmail {
+        may_change: self_service::of_principal(
+            page.view,
+            page.account,
+            &page.caller.principal(),
+            is_withheld,
+        )?
+        .changes_email,
+        address: me.user.email.as_ref().map(|email| readable(email.as_str())),
+        is_confirmed: mail::is_confirmed(page.view, page.account, &me.user)?,
+    };
+
     let template = SecurityPage {
+        email: mail::is_configured(page.view)?.then_some(email),
+        way_back: application.map(|(url, name)| (url, fill(me.t.back_to, &[("app", &name)]))),
         frame: Frame::new(me, Tab::Security)?,
         password: user::find_password(page.view, page.account, id)?.map(|row| me.when(row.value.set_at)),
         protection,
@@ -117,6 +160,8 @@ pub(super) async fn show(me: &Me<'_>) -> Answer {
         devices: factor::devices_of(page.view, page.account, id, me.now)?.into_iter().map(device).collect(),
     };
     let mut response = page.show(&template)?;
-    way_back::forget(page.call, &mut response, page.issuer, page.account)?;
+    if template.way_back.is_none() {
+        way_back::forget(page.call, &mut response, page.issuer, page.account)?;
+    }
     Ok(response)
 }

@@ -271,7 +271,7 @@ setInterval(() => {
 document.addEventListener("change", (event) => {
   const form = event.target.form;
   if (event.target.matches("[data-select-all]")) {
-    for (const box of form.querySelectorAll("tbody input[type=checkbox]")) {
+    for (const box of [...form.elements].filter((field) => field.matches(":is(tbody, li) [type=checkbox]"))) {
       box.checked = event.target.checked;
     }
   }

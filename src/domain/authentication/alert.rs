@@ -5,10 +5,12 @@
 //! its alert once, and a new leader forgets nothing.
 
 pub mod attempt;
+pub mod block;
 mod raising;
 pub(crate) mod spraying;
 pub(crate) mod state;
 
+use core::net::IpAddr;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
@@ -20,7 +22,7 @@ use crate::rule::{Callers, Rule, Spec};
 use crate::{
     AccountId, Context, Effect, Lifetime, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId, level,
 };
-use attempt::LoginMark;
+use attempt::{LoginMark, network_of};
 pub use raising::{list_raised_by, parse_detail};
 use state::AlertState;
 
@@ -75,6 +77,8 @@ pub const MAX_USER_FAILURES: u8 = 100;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AlertCommand {
     Dismiss { id: u64 },
+    Block { address: IpAddr },
+    Unblock { address: IpAddr },
 }
 
 /// How long an attempt counts.
@@ -139,16 +143,25 @@ impl Default for AlertSettings {
 
 impl Rule for AlertCommand {
     fn spec(&self) -> Spec {
-        Spec::new(level::ALERTS, Callers::SignedIn)
+        match self {
+            Self::Dismiss { .. } => Spec::new(level::ALERTS, Callers::SignedIn),
+            Self::Block { .. } | Self::Unblock { .. } => {
+                Spec::new(level::BLOCKED_ADDRESSES, Callers::SignedIn)
+            }
+        }
     }
 
-    /// Hiding one alert requires as much as disabling all.
+    /// Hiding one alert requires as much as disabling all, and a block can keep out any administrator.
     fn authorize(&self, me: &Me<'_>) -> Result<(), Rejection> {
-        me.need(permission::WRITE_SETTINGS)
+        me.need(if matches!(self, Self::Dismiss { .. }) {
+            permission::WRITE_SETTINGS
+        } else {
+            permission::EVERYTHING
+        })
     }
 
     fn needs_step_up(&self, _: &Context<'_>) -> Result<bool, Rejection> {
-        Ok(false)
+        Ok(!matches!(self, Self::Dismiss { .. }))
     }
 
     fn effects(&self) -> Vec<Effect<'_>> {
@@ -156,19 +169,30 @@ impl Rule for AlertCommand {
     }
 
     fn apply(&self, context: &mut Context<'_>) -> Result<Reply, Rejection> {
-        let Self::Dismiss { id } = self;
-        let open = list_open(context.rows, context.account, context.at)?;
-        let alert = open.into_iter().find(|alert| alert.id == *id).ok_or(Rejection::NotFound(Noun::Alert))?;
-
-        // The row stays, so that the same attack raises no second alert.
-        Alert { is_dismissed: true, ..alert }.save(context)?;
-        Ok(Reply::Done)
+        match self {
+            Self::Dismiss { id } => dismiss(context, *id),
+            Self::Block { address } => block::add(context, *address),
+            Self::Unblock { address } => block::remove(context, *address),
+        }
     }
 
     fn audit(&self, _: &Reply) -> (&'static str, String) {
-        let Self::Dismiss { id } = self;
-        ("alert.dismiss", format!("alert/{id}"))
+        let target = |address: &IpAddr| AlertSubject::Network(network_of(*address)).target();
+        match self {
+            Self::Dismiss { id } => ("alert.dismiss", format!("alert/{id}")),
+            Self::Block { address } => ("address.block", target(address)),
+            Self::Unblock { address } => ("address.unblock", target(address)),
+        }
     }
+}
+
+fn dismiss(context: &mut Context<'_>, id: u64) -> Result<Reply, Rejection> {
+    let open = list_open(context.rows, context.account, context.at)?;
+    let alert = open.into_iter().find(|alert| alert.id == id).ok_or(Rejection::NotFound(Noun::Alert))?;
+
+    // The row stays, so that the same attack raises no second alert.
+    Alert { is_dismissed: true, ..alert }.save(context)?;
+    Ok(Reply::Done)
 }
 
 /// The alerts that are neither dismissed nor expired, the newest first.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::mail::ItemId;
 use crate::mail::link::LinkCommand;
-use crate::openid::client::ClientId;
+use crate::openid::client::{self, ClientId};
 use crate::rows::tables;
 use crate::{AccountId, Action, Context, Label, Read, Rejection, UserId, language, level, mail, user};
 
@@ -28,6 +28,14 @@ pub struct WayBack {
 }
 
 impl WayBack {
+    /// The application that an invitation names.
+    pub fn to_client(rows: &dyn Read, account: AccountId, id: &str) -> Result<Self, Rejection> {
+        let unknown = || Rejection::invalid("application", "must be the ID of an application");
+        let client = ClientId::parse(id).map_err(|_| unknown())?;
+        client::find(rows, account, &client)?.ok_or_else(unknown)?;
+        Ok(Self { client, site: None })
+    }
+
     /// The query parameters that name the application to a hosted page.
     pub fn parameters(&self) -> Vec<(&'static str, String)> {
         let site = self.site.as_ref().map(|site| ("site", site.to_string()));
@@ -67,16 +75,19 @@ impl HostedPage {
 
 /// The user who reads the page, for actions that prove who that is. Anybody can request an email for any user.
 fn reader_of(action: &Action) -> Option<UserId> {
-    if let Action::Register(new) | Action::Link(LinkCommand::AcceptInvitation { user: new, .. }) = action {
+    if let Action::Register(new) = action {
         Some(new.id)
     } else if let Action::SetPassword { user, .. }
     | Action::Link(
         LinkCommand::SetPassword { user, .. }
+        | LinkCommand::SetFirstPasskey { user, .. }
         | LinkCommand::ConfirmAddress { user, .. }
         | LinkCommand::UndoAddress { user, .. },
     ) = action
     {
         Some(*user)
+    } else if let Action::Link(command) = action {
+        command.new_user()
     } else {
         None
     }

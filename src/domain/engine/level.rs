@@ -267,6 +267,12 @@ pub const DOMAIN_CONTROLLERS: u32 = 9;
 pub const DIRECTORY_PASSWORDS: u32 = 9;
 /// A new account can start with the protections of `default`.
 pub const SAFE_DEFAULTS: u32 = 9;
+/// A new user chooses a passkey in place of a password, or adds one without a second email.
+pub const FIRST_PASSKEYS: u32 = 9;
+/// Passwords from an IP address can be blocked.
+pub const BLOCKED_ADDRESSES: u32 = 9;
+/// An application that keeps no accounts is not part of the offboarding of users who never opened it.
+pub const ACCOUNTLESS_CLIENTS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -124,7 +124,7 @@ pub enum Rejection {
     #[error("another user has this identity")]
     IdentityTaken,
     /// The user would be locked out, or must sign in at this provider.
-    #[error("the user needs this identity to sign in")]
+    #[error("the user needs this identity or passkey to sign in")]
     LastCredential,
     #[error("the account has no SMS gateway")]
     NoSmsGateway,

@@ -160,6 +160,20 @@ pub fn list(
     Ok(page.into_iter().map(|(_, row)| row.value).collect())
 }
 
+/// The records of the command with this revision, if it is among the newest of the trail of actions.
+pub fn list_recent_of(
+    rows: &dyn Read,
+    account: AccountId,
+    revision: u64,
+) -> Result<Vec<AuditRecord>, Rejection> {
+    const RECENT: u64 = 1_000;
+
+    let newest = head(rows, account, Trail::Acts)?.sequence;
+    let mut records = list(rows, account, Trail::Acts, newest.saturating_sub(RECENT), usize::MAX)?;
+    records.retain(|record| record.revision == revision);
+    Ok(records)
+}
+
 /// One record of a trail, if it is a row.
 pub fn get(
     rows: &dyn Read,

@@ -79,6 +79,13 @@ pub struct NewUser {
     pub roles: Vec<RoleName>,
 }
 
+impl NewUser {
+    pub(crate) fn without_password(&self) -> PasswordlessUser {
+        let Self { id, name, email, first_name, last_name, password: _, roles } = self.clone();
+        PasswordlessUser { id, name, email, first_name, last_name, roles }
+    }
+}
+
 /// The changes to a user. `None` keeps a field, an empty label clears it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UserChanges {
@@ -220,9 +227,7 @@ pub fn list(
 }
 
 pub(crate) fn create(context: &mut Context<'_>, new: &NewUser, is_root: bool) -> Result<Reply, Rejection> {
-    let NewUser { id, name, email, first_name, last_name, password, roles } = new.clone();
-    let user = PasswordlessUser { id, name, email, first_name, last_name, roles };
-    insert(context, &user, Some(password), is_root)
+    insert(context, &new.without_password(), Some(new.password.clone()), is_root)
 }
 
 pub(crate) fn insert(

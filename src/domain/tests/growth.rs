@@ -36,7 +36,7 @@ const REASONS: [(&str, &[&str]); 11] = [
     ),
     ("It reads and writes single rows.", &["Trail ConfirmRetention", "Directory AllowPosix"]),
     ("It reads at most 100 networks and 100 policies, and what one policy names.", &["AccessPolicy"]),
-    ("It reads at most 200 alerts.", &["Alert"]),
+    ("It reads at most 200 alerts, or 1,000 blocked addresses.", &["Alert"]),
     (
         "It reads and writes single rows, and prunes at most four.",
         &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],

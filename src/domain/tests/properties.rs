@@ -147,7 +147,7 @@ fn histories_reach_every_action() {
     // Too many wrong passwords and then the correct one within one lockout are too rare in random histories:
     // `scripts/lockout.txt` tests them.
     done.remove("-> SignInLocked");
-    let all = 34 + 6 + 10 + 5 + 18 + 7 + 4 + 12;
+    let all = 34 + 6 + 10 + 5 + 19 + 7 + 4 + 12;
     assert!(done.len() == all, "of {all}, only {done:#?}");
     let codes = [
         "account_id_taken",

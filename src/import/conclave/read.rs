@@ -116,7 +116,14 @@ fn read_record(kind: &str, json: Json<'_>, version: u32, out: &mut Output<'_>) -
 }
 
 fn read_user(json: Json<'_>, version: u32, out: &mut Output<'_>) -> Result<(), Error> {
-    let (record, position): (record::User, _) = (json.parse()?, json.position());
+    let (mut record, position): (record::User, _) = (json.parse()?, json.position());
+    // An earlier release may have imported them from Keycloak.
+    if let Some(attributes) = &mut record.attributes
+        && attributes.get(crate::posix::UNVERIFIED).is_none_or(|value| *value != false)
+    {
+        crate::posix::mark_unverified(attributes, out);
+    }
+
     let login = record.name.as_deref().or(record.email.as_deref()).unwrap_or_default();
     let parsed = record.password_hash.map(|text| hash::parse_hash(&text, out.options));
     let why_none = match &parsed {

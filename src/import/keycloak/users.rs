@@ -19,11 +19,6 @@ use crate::json::Json;
 use crate::output::Output;
 use crate::{Carried, EmailState, Error, Identity, Position, Unstated, User, text};
 
-/// The attributes that decide who a user is on a host.
-const POSIX_KEYS: [&str; 5] = ["uidNumber", "gidNumber", "homeDirectory", "loginShell", "sshPublicKey"];
-/// The LDAP server serves none of them for a user with this attribute.
-const POSIX_UNVERIFIED: &str = "posixUnverified";
-
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct Record {
@@ -215,10 +210,7 @@ fn person(mut record: Record, position: Position, login: &str, out: &mut Output<
         .filter_map(|link| Some(Identity { provider: link.identity_provider?, subject: link.user_id? }));
     let mut attributes: Map<String, Value> =
         record.attributes.into_iter().map(|(key, value)| (key, single(value))).collect();
-    if POSIX_KEYS.iter().any(|key| attributes.contains_key(*key)) {
-        attributes.insert(POSIX_UNVERIFIED.to_owned(), Value::Bool(true));
-        out.note("Some users have attributes such as `uidNumber` or `sshPublicKey`, which they may have written themselves. LDAP applications get these after you have removed the user's attribute `posixUnverified`.");
-    }
+    crate::posix::mark_unverified(&mut attributes, out);
     // Local users may be able to write this attribute themselves.
     let entry_id = attributes.get("LDAP_ID").and_then(Value::as_str).unwrap_or_default();
     let directory_entry = some(record.federation_link.clone()).map(|_| entry_id.to_owned());

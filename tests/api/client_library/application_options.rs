@@ -17,6 +17,7 @@ pub(super) async fn call_all(account: &Account) {
         "allow_http": true,
         "withhold_scopes": true,
         "revoke_on_lost_claims": true,
+        "keeps_no_accounts": true,
         "recipe": "gitea",
         "contact_url": "mailto:it@example.com",
         "redirect_prefixes": ["https://wiki.stories.test/app/"],

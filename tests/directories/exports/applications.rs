@@ -95,3 +95,19 @@ async fn a_posix_number_that_was_assigned_here_is_reported() {
     let numbers = ["zoe", "ben", "ann"].map(|name| user(&file, name)["posix_number"].as_u64().unwrap());
     assert_eq!(numbers, [100_001, 100_002, 1_100_002]);
 }
+
+#[tokio::test]
+async fn posix_attributes_count_only_if_the_export_says_so() {
+    let world = World::new();
+    let source = with_posix_numbers(&world, &["ann"]).await;
+    source.send(&world, 0, "PUT", "/users/ann/attributes", json!({"uidNumber": 20_001})).await.is(200);
+    let file = exported(&world, &source, "").await;
+    let of_earlier_release = file.replace(r#""posixUnverified":false,"#, "");
+
+    for (file, is_unverified) in [(file, false), (of_earlier_release, true)] {
+        let target = world.account().await;
+        target.import(&world, "only=users").file("export.jsonl", file).run().await;
+        let copy = exported(&world, &target, "").await;
+        assert_eq!(user(&copy, "ann")["attributes"]["posixUnverified"], is_unverified);
+    }
+}

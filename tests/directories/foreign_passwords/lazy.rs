@@ -170,7 +170,7 @@ async fn every_way_in_migrates_the_password() {
     let page = |name: &str| format!("/oidc/{id}/{name}");
     let mut browser = Browser::new(cluster);
     browser.send("POST", &page("sign-in"), &[("login", "page"), ("password", OLD_PASSWORD)]).await.is(303);
-    assert!(text(&browser.send("GET", &page("factors"), &[]).await).contains("signed in as page"));
+    assert!(browser.go("GET", &page("factors"), &[]).await.unwrap().contains("<bdi>page</bdi>"));
     let form = [("login", "changepage"), ("current", OLD_PASSWORD), ("new", NEW_PASSWORD)];
     Browser::new(cluster).send("POST", &page("password"), &form).await;
     for login in ["change", "changepage"] {

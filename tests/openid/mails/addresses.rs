@@ -108,8 +108,9 @@ async fn a_person_changes_the_address_on_a_page() {
     let [sign_in, path] = ["sign-in", "factors"].map(|page| format!("/oidc/{}/{page}", account.id));
     let typed = [("login", "ann"), ("password", PASSWORD)];
     let cookie = cookie_in(&post.form(0, &sign_in, &typed).await.is(303));
-    let page = text(&post.get(1, &path).header("cookie", &cookie).await.is(200));
-    assert!(page.contains(&format!("value=\"{old}\"")), "{page}");
+    let page =
+        text(&post.get(1, format!("/me/{}/security", account.id)).header("cookie", &cookie).await.is(200));
+    assert!(page.contains(&old) && page.contains("Send link"), "{page}");
 
     let send = |node, more: &[(&str, &str)]| {
         let fields = [&[("step", "confirm_address")][..], more].concat();

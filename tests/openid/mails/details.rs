@@ -3,7 +3,7 @@
 use serde_json::json;
 use support::harness::{Account, PASSWORD};
 
-use super::{Post, address};
+use super::{Post, address, link_in};
 
 #[tokio::test]
 async fn an_invitation_names_its_inviter_and_groups() {
@@ -47,4 +47,21 @@ async fn an_approver_reads_who_asks_why_and_for_how_long() {
         assert!(text.contains("Requested by: omar haddad") && text.contains("Duration: 2 h"), "{text}");
         assert_eq!(text.contains(reason), is_shown, "{text}");
     }
+}
+
+#[tokio::test]
+async fn an_administrator_reads_who_has_registered() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let settings = json!({"registration": {"open": true, "roles": []}, "registration_needs_approval": true});
+    account.send(&post, 0, "PATCH", "/settings", settings).await.is(200);
+    let ann = address("ann");
+
+    post.form(0, &format!("/oidc/{}/registration", account.id), &[("email", &ann)]).await.is(200);
+    let link = link_in(&post.letter(&ann, "registration").await);
+    let typed = [("first_name", "Ann"), ("last_name", "Lee"), ("new", PASSWORD)];
+    post.use_link(1, &link, "invitation", &typed).await.is(200);
+
+    let text = post.letter(&account.email, "needs approval").await.text;
+    assert!(text.contains("Requested by: Ann Lee"), "{text}");
 }

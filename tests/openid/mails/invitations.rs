@@ -251,7 +251,7 @@ async fn a_first_password_signs_in_and_has_no_notice() {
     let ann = address("ann");
     account.send(&post, 0, "POST", "/users", json!({"email": ann, "invite": true})).await.is(201);
     let link = link_in(&post.letter(&ann, "Choose your password").await);
-    assert!(post.open_often(&link).await.contains("<h1>Choose a password</h1>"));
+    assert!(post.open_often(&link).await.contains(">Choose a password</button>"));
 
     // A double click.
     for node in 0..2 {

@@ -68,7 +68,6 @@ async fn the_limits_hold_on_every_api_and_page() {
     ask(&chief).await.says(403, "forbidden");
     ask(&email).await.is(202);
     let factors = format!("/oidc/{}/factors", account.id);
-    me.get(&factors).await.says("<input id=\"email\" readonly");
     let page = me.post(&factors, &[("step", "confirm_address"), ("email", &chief)]).await;
     page.answers(422, "Only an administrator can set this");
     me.post(&factors, &[("step", "confirm_address")]).await.says(&email);

@@ -23,13 +23,17 @@ sign_in_at() {
 
 # check_sample LOG
 check_sample() {
-  local account password shown
+  local account password shown inbox
   until_ok 300 grep -q 'See it work' "$1" || die "the sample does not start: $(cat "$1")"
   account=$(awk '$1 == "account" { print $2 }' "$1")
   password=$(awk '$1 == "password" { print $2 }' "$1")
 
   shown=$(sign_in_at http://localhost:8100/sign-in "$account" maya.lindqvist "$password")
   [[ $shown == *maya.lindqvist@example.com* ]] || die "the demo application shows no claims: $shown"
+
+  inbox=$(sed -n 's/.*Emails to your users: //p' "$1")
+  ! browse -o /dev/null "${inbox%?}" 2> /dev/null || die "the inbox opens without its key"
+  [[ $(browse "$inbox") == *'The last 100 emails'* ]] || die "the printed link does not open the inbox"
 }
 
 trial_password='seven kettles on a shelf'

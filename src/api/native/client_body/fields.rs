@@ -156,6 +156,10 @@ client_fields! {
         /// the end of a membership with an end date does that. Default: `false`.
         revoke_on_lost_claims: bool, Bounds::NONE, unchanged
             => |revokes| ClientSetting::Option(ClientOption::RevokesOnLostClaims(revokes.unwrap_or_default()));
+        /// Whether the application keeps no accounts of its own, like a CLI. An offboarding then lists it only if the user has
+        /// opened it, or if it has provisioning. Default: `false`.
+        keeps_no_accounts: bool, Bounds::NONE, unchanged
+            => |is_so| ClientSetting::Option(ClientOption::KeepsNoAccounts(is_so.unwrap_or_default()));
         /// Whether the URIs of a confidential client may use `http` on any host, for a private network. Default: `false`.
         allow_http: bool, Bounds::NONE, unchanged
             => |allows| ClientSetting::Option(ClientOption::AllowsHttp(allows.unwrap_or_default()));

@@ -226,6 +226,8 @@ impl Reader {
             hint: t.at_least.to_owned(),
             notice: Some(t.password_expired),
             is_by_link: false,
+            passkeys: None,
+            passkey_error: None,
             error: None,
             faults: &faults,
         };
@@ -245,7 +247,10 @@ impl Reader {
             again: Some(t.send_code),
             back: self.address.clone(),
         };
+        let elsewhere = self.elsewhere();
         let new_user = NewUser {
+            passkeys: Some(&elsewhere),
+            passkey_error: Some(t.try_again),
             frame: self.frame(),
             domains: t.register_at.to_owned(),
             action: "registration",
@@ -280,10 +285,6 @@ impl Reader {
         let rights = [t.know_you, t.see_name, t.see_email, t.see_roles, t.go_on]
             .map(|text| Right { icon: "user", text: text.to_owned() });
         let app = || App { id: "r".repeat(36), name: "Orders".to_owned(), rights: rights.to_vec() };
-        let listed = || {
-            let (label, about) = ("Telephone".to_owned(), t.synced.to_owned());
-            ListedFactor { id: "r".repeat(36), icon: "phone", label, about }
-        };
         let consent = Consent {
             frame: frame(),
             title: fill(t.allow_title, &[("app", "Orders")]),
@@ -296,24 +297,6 @@ impl Reader {
             error: Some(t.try_again),
             signed_in_as: signed_in_as(),
             other_account: self.address.clone(),
-        };
-        let factors = Factors {
-            takes_phone: true,
-            frame: frame(),
-            is_on: true,
-            summary: t.factors_on,
-            console: Some("/console/123456789012".to_owned()),
-            list: &[listed(), listed()],
-            has_codes: true,
-            codes_left: t.codes_left.to_owned(),
-            devices: &[listed()],
-            has_room: true,
-            passkeys: Some(self.elsewhere()),
-            email: Some("ann@example.com".to_owned()),
-            is_email_locked: false,
-            email_error: Some(t.bad_email),
-            signed_in_as: signed_in_as(),
-            home: home(),
         };
         let key = "K".repeat(32);
         let uri = format!("otpauth://totp/Example:ann?secret={key}&issuer=Example");
@@ -418,7 +401,6 @@ impl Reader {
             made("identities", &identities),
             made("denied", &denied),
             made("consent", &consent),
-            made("factors", &factors),
             without_picture(made("new_authenticator", &new_authenticator)),
             without_picture(made("first_factor", &first_factor)),
             made("new_passkey", &new_passkey),

@@ -96,8 +96,8 @@ const ask = async (button, mediation) => {
   const { form, dataset, value: kind } = button;
   let request = dataset.request && JSON.parse(dataset.request);
   if (!request) {
-    const [flow, ways] = ["flow", "ways"].map((name) => form.elements[name]?.value ?? "");
-    const body = new URLSearchParams({ flow, ways, kind });
+    const [flow, ways, t] = ["flow", "ways", "t"].map((name) => form.elements[name]?.value ?? "");
+    const body = new URLSearchParams({ flow, ways, t, kind });
     const reply = await fetch("passkey", { method: "POST", body, signal });
     if (flow && reply.status === 401) {
       // The password was typed too long ago. The sign-in page asks for it again, and already has the other fields.

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Tento prohlížeč neumí používat přístupové klíče. Použijte jiný nebo povolte JavaScript.",
     passkeys_at: "Přístupové klíče fungují na adrese {host}",
     remove_passkey: "Odebrat tento přístupový klíč?",
+    passkey_needed: "Tento přístupový klíč potřebujete k přihlášení. Nejprve přidejte jiný.",
     security_key: "Bezpečnostní klíč",
     security_key_hint: "Potom se budete přihlašovat heslem a tímto klíčem.",
     use_security_key: "Přihlásit se přístupovým nebo bezpečnostním klíčem",

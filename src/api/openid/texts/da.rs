@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Denne browser kan ikke bruge adgangsnøgler. Brug en anden browser, eller tillad JavaScript.",
     passkeys_at: "Åbn {host} for at bruge adgangsnøgler",
     remove_passkey: "Vil du fjerne denne adgangsnøgle?",
+    passkey_needed: "Du skal bruge denne adgangsnøgle til at logge ind. Tilføj en anden først.",
     security_key: "Sikkerhedsnøgle",
     security_key_hint: "Derefter logger du ind med din adgangskode og denne nøgle.",
     use_security_key: "Log ind med en adgangsnøgle eller sikkerhedsnøgle",

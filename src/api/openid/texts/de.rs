@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Dieser Browser kann keine Passkeys verwenden. Nehmen Sie einen anderen oder erlauben Sie JavaScript.",
     passkeys_at: "Passkeys gibt es auf {host}",
     remove_passkey: "Diesen Passkey entfernen?",
+    passkey_needed: "Sie brauchen diesen Passkey, um sich anzumelden. Fügen Sie zuerst einen weiteren hinzu.",
     security_key: "Sicherheitsschlüssel",
     security_key_hint: "Danach melden Sie sich mit Ihrem Passwort und diesem Schlüssel an.",
     use_security_key: "Mit Passkey oder Sicherheitsschlüssel anmelden",

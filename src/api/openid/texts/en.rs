@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "This browser cannot use passkeys. Use another one, or allow JavaScript.",
     passkeys_at: "For passkeys, open {host}",
     remove_passkey: "Remove this passkey?",
+    passkey_needed: "You need this passkey to sign in. Add another one first.",
     security_key: "Security key",
     security_key_hint: "From then on, you sign in with your password and this key.",
     use_security_key: "Sign in with a passkey or security key",

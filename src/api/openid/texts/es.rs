@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Este navegador no puede usar llaves de acceso. Usa otro o permite JavaScript.",
     passkeys_at: "Para usar llaves de acceso, abre {host}",
     remove_passkey: "¿Quitar esta llave de acceso?",
+    passkey_needed: "Necesitas esta llave de acceso para iniciar sesión. Añade otra primero.",
     security_key: "Llave de seguridad",
     security_key_hint: "A partir de entonces, iniciarás sesión con tu contraseña y esta llave.",
     use_security_key: "Iniciar sesión con una llave de acceso o de seguridad",

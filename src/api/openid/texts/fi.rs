@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Tämä selain ei voi käyttää pääsyavaimia. Käytä toista selainta tai salli JavaScript.",
     passkeys_at: "Jos haluat käyttää pääsyavaimia, avaa {host}",
     remove_passkey: "Poistetaanko tämä pääsyavain?",
+    passkey_needed: "Tarvitset tätä pääsyavainta kirjautumiseen. Lisää ensin toinen.",
     security_key: "Suojausavain",
     security_key_hint: "Sen jälkeen kirjaudut sisään salasanallasi ja tällä avaimella.",
     use_security_key: "Kirjaudu pääsyavaimella tai suojausavaimella",

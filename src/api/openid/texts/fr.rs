@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Ce navigateur ne peut pas utiliser de clés d’accès. Utilisez-en un autre ou autorisez JavaScript.",
     passkeys_at: "Pour les clés d’accès, ouvrez {host}",
     remove_passkey: "Supprimer cette clé d’accès ?",
+    passkey_needed: "Vous avez besoin de cette clé d’accès pour vous connecter. Ajoutez-en d’abord une autre.",
     security_key: "Clé de sécurité",
     security_key_hint: "Ensuite, vous vous connecterez avec votre mot de passe et cette clé.",
     use_security_key: "Se connecter avec une clé d’accès ou de sécurité",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "הדפדפן הזה לא יכול להשתמש במפתחות גישה. אפשר להשתמש בדפדפן אחר או לאפשר JavaScript.",
     passkeys_at: "כדי להשתמש במפתחות גישה, יש לפתוח את {host}",
     remove_passkey: "להסיר את מפתח הגישה הזה?",
+    passkey_needed: "מפתח הגישה הזה נדרש כדי להיכנס. יש להוסיף קודם מפתח אחר.",
     security_key: "מפתח אבטחה",
     security_key_hint: "לאחר מכן הכניסה היא עם הסיסמה ועם המפתח הזה.",
     use_security_key: "כניסה עם מפתח גישה או מפתח אבטחה",

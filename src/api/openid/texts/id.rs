@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Browser ini tidak dapat menggunakan kunci sandi. Gunakan browser lain, atau izinkan JavaScript.",
     passkeys_at: "Untuk kunci sandi, buka {host}",
     remove_passkey: "Hapus kunci sandi ini?",
+    passkey_needed: "Anda memerlukan kunci sandi ini untuk masuk. Tambahkan yang lain terlebih dahulu.",
     security_key: "Kunci keamanan",
     security_key_hint: "Setelah itu, Anda masuk dengan kata sandi dan kunci ini.",
     use_security_key: "Masuk dengan kunci sandi atau kunci keamanan",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Questo browser non può usare le passkey. Usane un altro o consenti JavaScript.",
     passkeys_at: "Per le passkey, apri {host}",
     remove_passkey: "Vuoi rimuovere questa passkey?",
+    passkey_needed: "Questa passkey ti serve per accedere. Prima aggiungine un’altra.",
     security_key: "Chiave di sicurezza",
     security_key_hint: "Da quel momento accederai con la password e questa chiave.",
     use_security_key: "Accedi con una passkey o una chiave di sicurezza",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "このブラウザではパスキーを使用できません。別のブラウザを使用するか、JavaScript を許可してください。",
     passkeys_at: "パスキーを使うには、{host} を開いてください",
     remove_passkey: "このパスキーを削除しますか？",
+    passkey_needed: "ログインにはこのパスキーが必要です。先に別のパスキーを追加してください。",
     security_key: "セキュリティキー",
     security_key_hint: "追加後は、パスワードとこのキーでログインします。",
     use_security_key: "パスキーまたはセキュリティキーでログイン",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "이 브라우저에서는 패스키를 사용할 수 없습니다. 다른 브라우저를 사용하거나 JavaScript를 허용하세요.",
     passkeys_at: "패스키를 사용하려면 {host}을(를) 여세요",
     remove_passkey: "이 패스키를 삭제하시겠습니까?",
+    passkey_needed: "로그인하려면 이 패스키가 필요합니다. 먼저 다른 패스키를 추가하세요.",
     security_key: "보안 키",
     security_key_hint: "추가한 후에는 비밀번호와 이 키로 로그인합니다.",
     use_security_key: "패스키 또는 보안 키로 로그인",

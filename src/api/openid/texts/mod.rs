@@ -144,12 +144,13 @@ pub struct Texts {
     pub(crate) no_passkeys: &'static str,
     pub(crate) passkeys_at: &'static str,
     pub(crate) remove_passkey: &'static str,
+    pub(crate) passkey_needed: &'static str,
     pub security_key: &'static str,
     pub(crate) security_key_hint: &'static str,
     pub(crate) use_security_key: &'static str,
     pub add_security_key: &'static str,
     pub(crate) remove_security_key: &'static str,
-    pub(crate) synced: &'static str,
+    pub synced: &'static str,
     pub name: &'static str,
 
     // Identity providers and directories
@@ -302,7 +303,7 @@ pub struct Texts {
     pub(crate) not_your_page_hint: &'static str,
     pub other_site: &'static str,
     pub other_site_hint: &'static str,
-    pub(crate) back_to: &'static str,
+    pub back_to: &'static str,
     pub request: &'static str,
     pub(crate) going_on: &'static str,
 
@@ -489,9 +490,9 @@ impl Texts {
     }
 
     /// Says whether two-step verification is on. The second sentence of both texts is about the password.
-    pub fn describe_factors(&self, is_on: bool, has_password: bool) -> &'static str {
+    pub fn describe_factors(&self, is_on: bool, names_methods: bool) -> &'static str {
         let text = if is_on { self.factors_on } else { self.factors_off };
-        if has_password { text } else { text.split_inclusive(['.', '。', '।']).next().unwrap_or(text) }
+        if names_methods { text } else { text.split_inclusive(['.', '。', '।']).next().unwrap_or(text) }
     }
 
     /// Says that a rate limit was reached, and for how long, if that is known.

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Denne nettleseren kan ikke bruke passnøkler. Bruk en annen nettleser, eller tillat JavaScript.",
     passkeys_at: "Åpne {host} for å bruke passnøkler",
     remove_passkey: "Vil du fjerne denne passnøkkelen?",
+    passkey_needed: "Du trenger denne passnøkkelen for å logge på. Legg til en annen først.",
     security_key: "Sikkerhetsnøkkel",
     security_key_hint: "Deretter logger du på med passordet ditt og denne nøkkelen.",
     use_security_key: "Logg på med en passnøkkel eller sikkerhetsnøkkel",

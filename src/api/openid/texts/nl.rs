@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Deze browser kan geen passkeys gebruiken. Gebruik een andere browser of sta JavaScript toe.",
     passkeys_at: "Open {host} voor passkeys",
     remove_passkey: "Deze passkey verwijderen?",
+    passkey_needed: "Je hebt deze passkey nodig om in te loggen. Voeg eerst een andere toe.",
     security_key: "Beveiligingssleutel",
     security_key_hint: "Daarna log je in met je wachtwoord en deze sleutel.",
     use_security_key: "Inloggen met een passkey of beveiligingssleutel",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Ta przeglądarka nie może używać kluczy dostępu. Użyj innej lub zezwól na JavaScript.",
     passkeys_at: "Aby użyć kluczy dostępu, otwórz {host}",
     remove_passkey: "Usunąć ten klucz dostępu?",
+    passkey_needed: "Ten klucz dostępu jest potrzebny do logowania. Najpierw dodaj inny.",
     security_key: "Klucz bezpieczeństwa",
     security_key_hint: "Od tej pory logujesz się hasłem i tym kluczem.",
     use_security_key: "Zaloguj się kluczem dostępu lub kluczem bezpieczeństwa",

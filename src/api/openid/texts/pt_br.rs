@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Este navegador não pode usar chaves de acesso. Use outro navegador ou permita o JavaScript.",
     passkeys_at: "Para usar chaves de acesso, abra {host}",
     remove_passkey: "Remover esta chave de acesso?",
+    passkey_needed: "Você precisa desta chave de acesso para entrar. Adicione outra primeiro.",
     security_key: "Chave de segurança",
     security_key_hint: "Depois disso, você entra com sua senha e esta chave.",
     use_security_key: "Entrar com uma chave de acesso ou de segurança",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Acest browser nu poate folosi chei de acces. Folosiți alt browser sau permiteți JavaScript.",
     passkeys_at: "Pentru chei de acces, deschideți {host}",
     remove_passkey: "Eliminați această cheie de acces?",
+    passkey_needed: "Aveți nevoie de această cheie de acces pentru a vă conecta. Adăugați mai întâi alta.",
     security_key: "Cheie de securitate",
     security_key_hint: "După aceea vă conectați cu parola și cu această cheie.",
     use_security_key: "Conectare cu o cheie de acces sau de securitate",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Den här webbläsaren kan inte använda lösennycklar. Använd en annan webbläsare eller tillåt JavaScript.",
     passkeys_at: "Öppna {host} för att använda lösennycklar",
     remove_passkey: "Vill du ta bort den här lösennyckeln?",
+    passkey_needed: "Du behöver den här lösennyckeln för att logga in. Lägg till en annan först.",
     security_key: "Säkerhetsnyckel",
     security_key_hint: "Därefter loggar du in med ditt lösenord och den här nyckeln.",
     use_security_key: "Logga in med en lösennyckel eller säkerhetsnyckel",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Bu tarayıcı geçiş anahtarlarını kullanamıyor. Başka bir tarayıcı kullanın veya JavaScript’e izin verin.",
     passkeys_at: "Geçiş anahtarları için {host} adresini açın",
     remove_passkey: "Bu geçiş anahtarı kaldırılsın mı?",
+    passkey_needed: "Oturum açmak için bu geçiş anahtarı gerekiyor. Önce başka bir tane ekleyin.",
     security_key: "Güvenlik anahtarı",
     security_key_hint: "Bundan sonra parolanız ve bu anahtarla oturum açarsınız.",
     use_security_key: "Geçiş anahtarı veya güvenlik anahtarıyla oturum aç",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "Trình duyệt này không thể dùng khóa truy cập. Hãy dùng trình duyệt khác hoặc cho phép JavaScript.",
     passkeys_at: "Để dùng khóa truy cập, hãy mở {host}",
     remove_passkey: "Xóa khóa truy cập này?",
+    passkey_needed: "Bạn cần khóa truy cập này để đăng nhập. Hãy thêm một khóa khác trước.",
     security_key: "Khóa bảo mật",
     security_key_hint: "Sau đó, bạn đăng nhập bằng mật khẩu và khóa này.",
     use_security_key: "Đăng nhập bằng khóa truy cập hoặc khóa bảo mật",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "此浏览器无法使用通行密钥。请使用其他浏览器，或允许 JavaScript。",
     passkeys_at: "要使用通行密钥，请打开 {host}",
     remove_passkey: "要移除此通行密钥吗？",
+    passkey_needed: "您需要此通行密钥才能登录。请先添加另一个。",
     security_key: "安全密钥",
     security_key_hint: "添加后，您需要使用密码和此密钥登录。",
     use_security_key: "使用通行密钥或安全密钥登录",

@@ -108,6 +108,7 @@ pub(super) const TEXTS: Texts = Texts {
     no_passkeys: "這個瀏覽器無法使用密碼金鑰。請使用其他瀏覽器，或允許 JavaScript。",
     passkeys_at: "若要使用密碼金鑰，請開啟 {host}",
     remove_passkey: "要移除這個密碼金鑰嗎？",
+    passkey_needed: "您需要這個密碼金鑰才能登入。請先新增另一個。",
     security_key: "安全金鑰",
     security_key_hint: "新增後，您需要使用密碼和這個金鑰登入。",
     use_security_key: "使用密碼金鑰或安全金鑰登入",

@@ -9,7 +9,7 @@ use crate::domain::federation::identity;
 use crate::domain::ldap::posix;
 use crate::domain::openid::{email, legacy_id};
 use crate::domain::saml::imported as name_ids;
-use crate::domain::user::{self, User, UserStatus, attributes, deletion};
+use crate::domain::user::{self, User, UserStatus, deletion};
 use crate::domain::{
     Principal, Rejection, Stored, UserId, end_date, factor, group, language, lockout, operator,
     password_source, settings,
@@ -93,7 +93,7 @@ impl Contents<'_> {
 
     /// The target takes `NameID`s from attributes. So it gets the recorded ones, whatever somebody has written there since.
     fn read_attributes(&self, id: UserId) -> Result<Option<String>, Rejection> {
-        let stored = attributes::of(self.rows, self.account, id)?;
+        let stored = posix::values::read_for_export(self.rows, self.account, id)?;
         let recorded = name_ids::list(self.rows, self.account, id)?;
         let has_name_ids = !recorded.is_empty() || stored.as_str().contains(name_ids::PREFIX);
         if !has_name_ids || !name_ids::is_in_use(self.rows, self.account)? {

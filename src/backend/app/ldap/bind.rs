@@ -151,6 +151,9 @@ impl App {
         (dn, text): (&str, &str),
         request: &Request,
     ) -> Result<Verdict, Failure> {
+        // Every name gets the same response, or the block would show which users exist.
+        self.check_not_blocked(&self.cluster.view(), named, request)?;
+
         let reason = match (tree, target, Password::parse(text.to_owned())) {
             (_, Target::Reader, _) => "wrong client secret",
             (_, Target::Outsider(_, reason), _) => *reason,

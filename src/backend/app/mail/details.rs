@@ -10,8 +10,8 @@ use crate::domain::mail::outbox::{Content, Mail, Notice};
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::user::{self, User};
 use crate::domain::{
-    AccountId, Lifetime, Principal, Read, Rejection, Timestamp, UserId, access_request, access_review, group,
-    hosted, is_invisible,
+    AccountId, Actor, Lifetime, Principal, Read, Rejection, Timestamp, UserId, access_request, access_review,
+    audit, group, hosted, is_invisible,
 };
 
 /// A longer text, such as a reason, is only on the page that the email leads to.
@@ -63,12 +63,30 @@ pub(super) fn list(
     } else if let Content::Notice(Notice::AccessReview { review, .. }) = &mail.content {
         let review = access_review::find(rows, account, *review)?;
         found.push(("review.button", review.map(|review| review.settings.name.to_string())));
+    } else if let Content::Notice(
+        Notice::AccessActivated(..) | Notice::RetentionShortened { .. } | Notice::ApprovalRequested,
+    ) = &mail.content
+        && let Some(user) = find_requester(rows, account, mail)?
+    {
+        found.push(("detail.requester", name_user(user)?));
     }
 
     Ok(found
         .into_iter()
         .filter_map(|(key, value)| Some((texts.get(key), value.filter(|value| is_safe(value))?)))
         .collect())
+}
+
+/// The user who has sent the command that wrote the email, or whom it has created.
+fn find_requester(rows: &dyn Read, account: AccountId, mail: &Mail) -> Result<Option<UserId>, Rejection> {
+    let records = audit::list_recent_of(rows, account, mail.id.revision)?;
+    Ok(records.iter().find_map(|record| {
+        if let Actor::SignedIn { principal: Principal::User(user), .. } = record.by {
+            return Some(user);
+        }
+        let user = record.target.strip_prefix("user/")?.parse().ok();
+        user.filter(|_| mail.content == Content::Notice(Notice::ApprovalRequested))
+    }))
 }
 
 /// A login such as `ann.lee` would look like a link, so it loses its punctuation.

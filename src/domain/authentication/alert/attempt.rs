@@ -50,7 +50,7 @@ pub fn address_of(origin: &Origin) -> Option<IpAddr> {
 
 /// An IPv6 host can use any address of its /64.
 pub(crate) fn network_of(address: IpAddr) -> String {
-    match address {
+    match address.to_canonical() {
         IpAddr::V4(host) => host.to_string(),
         IpAddr::V6(host) => format!("{}/64", Ipv6Addr::from_bits(host.to_bits() & (u128::MAX << 64))),
     }

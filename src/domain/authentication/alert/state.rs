@@ -1,4 +1,4 @@
-//! Stores alerts and the counts behind them. They share one table, whose rows all expire.
+//! Stores alerts, the counts behind them, and blocked addresses. They share one table, whose rows all expire.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +24,7 @@ pub(crate) enum AlertState {
     /// The network that has this slot of the ring.
     Slot(String),
     NextSlot(u16),
+    Block,
 }
 
 impl Expires for AlertRow {
@@ -44,6 +45,10 @@ const fn alerts_prefix(kind: AlertKind) -> [u8; 2] {
 
 pub(super) const fn raised_key(kind: AlertKind) -> [u8; 2] {
     [b'r', kind as u8]
+}
+
+pub(super) fn block_key(network: &str) -> Vec<u8> {
+    [b"b".as_slice(), network.as_bytes()].concat()
 }
 
 pub(super) fn network_key(network: &str) -> Vec<u8> {

@@ -70,7 +70,7 @@ pub fn check_address(
     }
     let found = user::existing(rows, account, user)?;
     let Some(confirmed) = mail::confirmed_email(rows, account, &found)? else { return Ok(()) };
-    if is_typed_in(&confirmed, session, now) { Ok(()) } else { Err(Rejection::AddressUnproven) }
+    check_mailbox_proof(rows, account, (user, session), &confirmed, now)
 }
 
 /// Refuses a new factor that `gives` an assurance, where a policy or an activation requires more than this session has proved.
@@ -94,12 +94,8 @@ pub fn check_policies(
 
     let found = user::existing(rows, account, user)?;
     check_mailbox(rows, account, &found, gate, now)?;
-    let confirmed = mail::confirmed_email(rows, account, &found)?;
-    if confirmed.is_some_and(|one| is_typed_in(&one, session, now)) {
-        Ok(())
-    } else {
-        Err(Rejection::AddressUnproven)
-    }
+    let confirmed = mail::confirmed_email(rows, account, &found)?.ok_or(Rejection::AddressUnproven)?;
+    check_mailbox_proof(rows, account, (user, session), &confirmed, now)
 }
 
 /// Both checks for the caller of a command.
@@ -118,8 +114,30 @@ pub(super) fn has_reached(
     Ok(Assurance::of(&proofs::factors(rows, account, session)?) >= level)
 }
 
-fn is_typed_in(confirmed: &mail::ConfirmedEmail, session: SessionId, now: Timestamp) -> bool {
-    confirmed.session == Some(session) && now <= confirmed.at.plus(RECENT_FOR)
+/// Passes a session in which the user has just entered a code, or the password with which she has just accepted her invitation.
+fn check_mailbox_proof(
+    rows: &dyn Read,
+    account: AccountId,
+    (user, session): (UserId, SessionId),
+    confirmed: &mail::ConfirmedEmail,
+    now: Timestamp,
+) -> Result<(), Rejection> {
+    let key = user.uuid().as_bytes();
+    let follows_link = level::of(rows)? >= level::FIRST_PASSKEYS
+        && user::existing(rows, account, user)?.created_at == confirmed.at
+        && tables::PASSWORD.revision(rows, account, key)
+            == tables::CONFIRMED_EMAIL.revision(rows, account, key)
+        && !may_have_another_address(rows, account, user)
+        && proofs::factors(rows, account, session)? == [proofs::Factor::Password];
+
+    let is_proved =
+        now <= confirmed.at.plus(RECENT_FOR) && (confirmed.session == Some(session) || follows_link);
+    if is_proved { Ok(()) } else { Err(Rejection::AddressUnproven) }
+}
+
+/// After a change of the address, an earlier step may have proved another mailbox.
+fn may_have_another_address(rows: &dyn Read, account: AccountId, user: UserId) -> bool {
+    tables::TRUSTED_EMAIL.has(rows, account, user.uuid().as_bytes())
 }
 
 /// Refuses a user who cannot get a code that proves anything.
@@ -155,9 +173,7 @@ pub fn takes_mail_code(
     }
     if let Some(gate) = MfaGate::find(rows, account, user.id, address)? {
         check_mailbox(rows, account, user, gate, now)?;
-        // After a change of the address, the first step may have proved another mailbox.
-        let may_have_changed = tables::TRUSTED_EMAIL.has(rows, account, user.id.uuid().as_bytes());
-        if may_have_changed || !mail::is_confirmed(rows, account, user)? {
+        if may_have_another_address(rows, account, user.id) || !mail::is_confirmed(rows, account, user)? {
             return Ok(true);
         }
     }

@@ -16,7 +16,7 @@ use super::{FactorKind, check_new, first, has_any, list, put_new, recent, step_u
 use crate::mail::outbox::{Notice, notify};
 use crate::openid::assurance::Assurance;
 use crate::openid::session as proofs;
-use crate::session::UsedPasskey;
+use crate::session::{First, UsedPasskey};
 use crate::sign_in::passkeys_enable_mfa;
 use crate::sign_in::{Kind, check_allowed, demanded_from};
 use crate::{AccountId, Context, FactorId, Label, Read, Rejection, Reply, UserId, level, user};
@@ -41,6 +41,14 @@ pub struct Passkey {
     pub aaguid: [u8; 16],
     /// Whether it is a security key. It does not verify its user, so it never replaces the password.
     pub is_security_key: bool,
+}
+
+/// A passkey that a new user chooses in place of a password.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FirstPasskey {
+    pub factor: FactorId,
+    pub label: Label,
+    pub passkey: Passkey,
 }
 
 /// The most passkeys of one user.
@@ -100,6 +108,28 @@ pub(super) fn add(
     recent::record_new(context, user, proofs::Factor::of_passkey(!passkey.is_security_key))?;
     notify(context, user, Notice::FactorAdded(label.clone()))?;
     put_new(context, user, id, label.clone(), FactorKind::Passkey(passkey.clone()))
+}
+
+/// Adds the first credential of a user who has just used a link. It replaces nothing, so it has no notice.
+pub(crate) fn add_first_passkey(
+    context: &mut Context<'_>,
+    id: UserId,
+    new: &FirstPasskey,
+) -> Result<(), Rejection> {
+    if new.passkey.is_security_key {
+        return Err(Rejection::invalid("credential", "a security key cannot replace the password"));
+    }
+    must_be_new(context, id, &new.passkey)?;
+
+    let user = user::existing(context.rows, context.account, id)?;
+    let proof = (First::MailCode, context.at);
+    if first::takes_mail_code(context.rows, context.account, &user, proof, context.address, context.at)? {
+        return Err(Rejection::AddressUnproven);
+    }
+
+    super::unconfirmed::note(context, id)?;
+    step_up::protect(context, id)?;
+    put_new(context, id, new.factor, new.label.clone(), FactorKind::Passkey(new.passkey.clone())).map(drop)
 }
 
 /// Whether any new factor ends the grace period in which the password of the user is enough.

@@ -1,14 +1,16 @@
 //! Removes factors: a single one, all factors of a user who has lost them, or those of a deleted user.
 
 use super::{Factor, FactorCommand, delete, existing, has_any, list, recovery_codes};
-use super::{key, provider_mfa};
+use super::{key, provider_mfa, usable};
 use crate::Timestamp;
+use crate::authority::Caller;
 use crate::credential::{self, Cause, Revocation, tombstone};
+use crate::federation::identity;
 use crate::mail::outbox::{Notice, notify};
 use crate::rows::tables;
 use crate::{
-    Action, Context, FactorId, Principal, Rejection, Reply, SessionId, UserId, level, mail, sign_in, sms,
-    user,
+    AccountId, Action, Context, FactorId, Principal, Read, Rejection, Reply, SessionId, UserId, level, mail,
+    sign_in, sms, user,
 };
 
 /// The action that removes a factor. A lost device stays signed in without it, so with `signs_out` the user's sessions end in the
@@ -21,6 +23,13 @@ pub fn removal(user: UserId, factor: FactorId, signs_out: bool, own: SessionId) 
 
 pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> Result<Reply, Rejection> {
     let factor = existing(context, user, id)?;
+    if context.level >= level::FIRST_PASSKEYS
+        && matches!(context.caller, Caller::SignedIn { principal, .. } if *principal == Principal::User(user))
+        && is_only_way_in(context.rows, context.account, user, &factor)?
+    {
+        return Err(Rejection::LastCredential);
+    }
+
     add_tombstone(context, user, &factor)?;
     delete(context, user, id);
     sms::code::forget(context, user);
@@ -41,6 +50,25 @@ pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> R
         notify(context, user, notice)?;
     }
     Ok(Reply::Done)
+}
+
+/// Whether the user could neither sign in nor choose a password without this factor.
+fn is_only_way_in(
+    rows: &dyn Read,
+    account: AccountId,
+    id: UserId,
+    factor: &Factor,
+) -> Result<bool, Rejection> {
+    if !factor.is_passkey() {
+        return Ok(false);
+    }
+
+    let has_another = user::find_password(rows, account, id)?.is_some()
+        || crate::password_source::is_waiting(rows, account, id)
+        || usable(rows, account, id)?.iter().any(|other| other.is_passkey() && other.id != factor.id)
+        || !identity::of_user(rows, account, id)?.is_empty()
+        || (mail::is_configured(rows)? && user::existing(rows, account, id)?.email.is_some());
+    Ok(!has_another)
 }
 
 /// Removes an app that the source of an import has revoked. If MFA is required of the user, it stays so.

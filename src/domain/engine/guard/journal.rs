@@ -78,6 +78,15 @@ const WATCHED_FOR_OPERATORS: [TableTag; 6] = [
     tables::PASSWORD_SOURCE.tag(),
 ];
 
+/// Those from [`level::CLAIMED_GRANTS`] on: what a client was, and which groups it named.
+const WATCHED_FOR_CLIENTS: [TableTag; 5] = [
+    tables::CLIENT_NO_ACCOUNTS.tag(),
+    tables::CLIENT_SAML.tag(),
+    tables::CLIENT_LDAP.tag(),
+    tables::CLIENT_PROXY.tag(),
+    tables::CLIENT_PROVISIONING.tag(),
+];
+
 /// Rows that keep the value of a watched row before the first write to it.
 pub(super) struct Journal<'r> {
     rows: &'r mut dyn Rows,
@@ -152,6 +161,7 @@ impl<'r> Journal<'r> {
                 WATCHED.contains(&tag)
                     || (has_reviews && WATCHED_FOR_REVIEWS.contains(&tag))
                     || (has_operators && WATCHED_FOR_OPERATORS.contains(&tag))
+                    || (self.level >= level::CLAIMED_GRANTS && WATCHED_FOR_CLIENTS.contains(&tag))
             }
             None => has_operators && key.starts_with(&tables::OPERATOR.key(&[])),
         };

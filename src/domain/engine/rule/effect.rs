@@ -12,7 +12,7 @@ use crate::mail::link::Purpose;
 use crate::mail::text::TextKind;
 use crate::openid::client::ClientId;
 use crate::openid::federated::FederatedCredentialId;
-use crate::user::NewUser;
+use crate::user::{NewUser, PasswordlessUser};
 use crate::{Email, GroupId, Label, Principal, RoleName, ServiceId, UserId, UserName, WebhookId};
 
 /// Something that a command does, and that is decided in one place for all commands.
@@ -112,6 +112,12 @@ pub enum NamedObject<'a> {
 impl<'a> Effect<'a> {
     pub(crate) const fn creates_or_deletes(object: NamedObject<'a>) -> Self {
         Self::Changes(Audited::Name(object))
+    }
+}
+
+impl PasswordlessUser {
+    pub(crate) const fn login(&self) -> Logins<'_> {
+        Logins { user: self.id, name: self.name.as_ref(), email: self.email.as_ref() }
     }
 }
 

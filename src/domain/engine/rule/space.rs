@@ -383,6 +383,8 @@ impl LinkCommand {
             | Self::Invite { .. }
             | Self::AskRegistration { .. }
             | Self::AcceptInvitation { .. }
+            | Self::AcceptWithPasskey { .. }
+            | Self::SetFirstPasskey { .. }
             | Self::AskSignIn { .. }
             | Self::AskFactorCode { .. }
             | Self::CreatePasswordLink { .. }

@@ -16,6 +16,7 @@ use crate::group::{self, nested};
 use crate::guard::{Change, Diff};
 use crate::openid::access::{self, Access, Applicant};
 use crate::openid::client::{self, ClientId};
+use crate::openid::options;
 use crate::rows::tables;
 use crate::{
     AccountId, Context, GroupId, Lifetime, Principal, Read, Rejection, RoleName, Timestamp, UserId,
@@ -148,7 +149,8 @@ fn expand_losses(
 fn list_rules(rows: &dyn Read, account: AccountId) -> Result<Vec<(ClientId, Timestamp, Access)>, Rejection> {
     let mut rules = Vec::new();
     for client in client::list(rows, account, None, usize::MAX)?.into_iter().map(|row| row.value) {
-        let has_users = !assumed::ways_into(rows, account, &client)?.is_empty()
+        let has_users = (!assumed::ways_into(rows, account, &client)?.is_empty()
+            && !options::keeps_no_accounts(rows, account, &client.id))
             || provisioning::is_provisioned(rows, account, &client.id);
         if !has_users || !uses::is_application(&client.id) {
             continue;

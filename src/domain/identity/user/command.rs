@@ -84,10 +84,7 @@ impl Rule for UserCommand {
     fn effects(&self) -> Vec<Effect<'_>> {
         match self {
             Self::SetAttributes { user, .. } => vec![Effect::Changes(Audited::Attributes(*user))],
-            Self::CreatePasswordless(new) => {
-                let login = Logins { user: new.id, name: new.name.as_ref(), email: new.email.as_ref() };
-                vec![Effect::CreatesLogin(login)]
-            }
+            Self::CreatePasswordless(new) => vec![Effect::CreatesLogin(new.login())],
             Self::Recover { user, email, .. } => {
                 let login = Logins { user: *user, name: None, email: email.as_ref() };
                 let mut effects = vec![

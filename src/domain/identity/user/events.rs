@@ -10,7 +10,6 @@ use std::ops::ControlFlow;
 
 use super::{User, UserStatus, find, find_password};
 use crate::end_date::EndDateCommand;
-use crate::mail::link::LinkCommand;
 use crate::openid::OpenIdCommand;
 use crate::rows::{TableTag, split_key_of, tables};
 use crate::session::Proof;
@@ -85,8 +84,10 @@ impl Touched {
         }
 
         // Subscribers must learn of the user first.
-        if let Action::Link(LinkCommand::AcceptInvitation { user, .. }) = action {
-            audit::append_invited_attributes(context, user.id)?;
+        if let Action::Link(command) = action
+            && let Some(user) = command.new_user()
+        {
+            audit::append_invited_attributes(context, user)?;
         }
         Ok(())
     }

@@ -25,10 +25,10 @@ use crate::credential::ssh_key;
 use crate::effective::{Grantor, Source};
 use crate::federation::exclusive;
 use crate::rows::tables;
-use crate::user::{self, NewUser, User};
+use crate::user::{self, PasswordlessUser, User};
 use crate::{
-    AccountId, Context, Email, GroupId, Label, Noun, Principal, Read, Rejection, Reply, RoleName, Timestamp,
-    UserId, account, directory, end_date, group, guard, level, openid, role,
+    AccountId, Context, Email, GroupId, Label, Noun, PasswordHash, Principal, Read, Rejection, Reply,
+    RoleName, Timestamp, UserId, account, directory, end_date, group, guard, level, openid, role,
 };
 
 /// A person who was invited, or who wants to register.
@@ -480,11 +480,17 @@ fn join_groups(context: &mut Context<'_>, user: UserId, invitation: ItemId) -> R
 }
 
 /// Creates the user. A user who was not invited may have to wait for the approval of an administrator.
-pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Result<Reply, Rejection> {
+pub(super) fn accept(
+    context: &mut Context<'_>,
+    id: ItemId,
+    new: PasswordlessUser,
+    password: Option<PasswordHash>,
+) -> Result<Reply, Rejection> {
+    let user = new.id;
     link::must_be_open(context)?;
     let found = find(context.rows, context.account, id, context.at)?;
     let found = found.ok_or(Rejection::LinkExpired)?;
-    crate::language::adopt(context, new.id, found.language.as_ref())?;
+    crate::language::adopt(context, user, found.language.as_ref())?;
     let invited = if found.by.is_none() { sent_to(context, &found.email)? } else { None };
     let (email, Invitation { id: accepted, roles, by, .. }) = (found.email.clone(), invited.unwrap_or(found));
     let roles = match by {
@@ -499,25 +505,29 @@ pub(super) fn accept(context: &mut Context<'_>, id: ItemId, new: &NewUser) -> Re
         None => Grantor::of(Source::Registration),
     };
     guard::attribute(context, &grantor, |context| {
-        profile.create_user(context, NewUser { email: Some(email.clone()), roles, ..new.clone() })?;
-        join_groups(context, new.id, accepted)
+        profile.create_user(
+            context,
+            PasswordlessUser { email: Some(email.clone()), roles, ..new },
+            password,
+        )?;
+        join_groups(context, user, accepted)
     })?;
     let date = end_date_of(context.rows, context.account, accepted)?;
-    give_date(context, new.id, date)?;
+    give_date(context, user, date)?;
     if by.is_none() {
-        account::await_approval(context, new.id)?;
+        account::await_approval(context, user)?;
     }
     if let Some(inviter) = &by {
-        record_inviter(context, new.id, accepted, inviter, &profile)?;
+        record_inviter(context, user, accepted, inviter, &profile)?;
     }
     if outbox::is_shown(context, id)? {
         // The administrator entered the address, not the user.
-        openid::email::forget(context, new.id);
+        openid::email::forget(context, user);
         if let Some(inviter) = &by {
-            origin::record_inviter(context, new.id, (accepted, inviter), Chosen::Secret)?;
+            origin::record_inviter(context, user, (accepted, inviter), Chosen::Secret)?;
         }
     } else {
-        address::confirmed(context, new.id, &email)?;
+        address::confirmed(context, user, &email)?;
     }
     end(context, &email, |_| true)?;
     Ok(Reply::Done)

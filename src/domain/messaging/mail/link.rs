@@ -8,10 +8,11 @@ use super::outbox::Content;
 use super::sent::{self, DAY, Kind};
 use super::{ItemId, address, author, invitation, password, sign_in, support};
 use crate::authority::{Me, permission};
+use crate::factor::FirstPasskey;
 use crate::lockout::beginning_of_hash;
 use crate::rows::tables;
 use crate::rule::{Audited, Callers, Effect, Rule, Spec};
-use crate::user::NewUser;
+use crate::user::{NewUser, PasswordlessUser};
 use crate::{
     AccountId, Context, Email, GroupId, Label, Lifetime, PasswordHash, Principal, Read, Rejection, Reply,
     RoleName, Timestamp, UserId, account, factor, group, level, openid, self_service,
@@ -111,6 +112,10 @@ pub enum LinkCommand {
         profile: Profile,
         end_date: Timestamp,
     },
+    /// Like [`LinkCommand::AcceptInvitation`], for a user who chooses a passkey.
+    AcceptWithPasskey { invitation: ItemId, user: PasswordlessUser, passkey: Box<FirstPasskey> },
+    /// Like [`LinkCommand::SetPassword`], for a user who has never had a way to sign in, and chooses a passkey.
+    SetFirstPasskey { user: UserId, link: ItemId, passkey: Box<FirstPasskey> },
 }
 
 /// How long the code in a mail can be used instead of the link.
@@ -158,6 +163,17 @@ impl IssuedLink {
 }
 
 impl LinkCommand {
+    /// The user whom this command creates by accepting an invitation.
+    pub(crate) const fn new_user(&self) -> Option<UserId> {
+        if let Self::AcceptInvitation { user: NewUser { id, .. }, .. }
+        | Self::AcceptWithPasskey { user: PasswordlessUser { id, .. }, .. } = self
+        {
+            Some(*id)
+        } else {
+            None
+        }
+    }
+
     /// The command for an invitation. It is the oldest one that can hold these values, so that earlier releases know it.
     pub fn invite(
         emails: Vec<Email>,
@@ -213,6 +229,9 @@ impl Rule for LinkCommand {
                 standalone(level::EMAIL_OPTIONS, Callers::SignedIn)
             }
             Self::ConfirmSupport { .. } => standalone(level::EMAIL_OPTIONS, Callers::Anyone),
+            Self::AcceptWithPasskey { .. } | Self::SetFirstPasskey { .. } => {
+                standalone(level::FIRST_PASSKEYS, Callers::Anyone)
+            }
             // It follows the action that replaces the password.
             Self::DemandPassword { .. } => Spec::new(level::STEP_UP, Callers::SignedIn),
         }
@@ -262,6 +281,8 @@ impl Rule for LinkCommand {
             | Self::AskRegistration { .. }
             | Self::AcceptInvitation { .. }
             | Self::AskSignIn { .. }
+            | Self::AcceptWithPasskey { .. }
+            | Self::SetFirstPasskey { .. }
             | Self::AskFactorCode { .. } => Ok(()),
         }
     }
@@ -299,6 +320,8 @@ impl Rule for LinkCommand {
             | Self::AskStepUpCode { .. }
             | Self::DemandPassword { .. }
             | Self::ConfirmSupport { .. }
+            | Self::AcceptWithPasskey { .. }
+            | Self::SetFirstPasskey { .. }
             | Self::AskFactorCode { .. } => false,
         })
     }
@@ -319,6 +342,7 @@ impl Rule for LinkCommand {
             }
             Self::UndoAddress { user, link } => vec![Effect::UsesEmailLink(*user, Purpose::Undo, *link)],
             Self::AcceptInvitation { user, .. } => vec![Effect::CreatesLogin(user.login())],
+            Self::AcceptWithPasskey { user, .. } => vec![Effect::CreatesLogin(user.login())],
             Self::Invite { emails, .. } | Self::InviteToGroups { emails, .. } => {
                 emails.iter().map(Effect::SendsEmailTo).collect()
             }
@@ -339,6 +363,7 @@ impl Rule for LinkCommand {
             | Self::AskStepUpCode { .. }
             | Self::DemandPassword { .. }
             | Self::ConfirmSupport { .. }
+            | Self::SetFirstPasskey { .. }
             | Self::RemoveSupport => vec![],
         }
     }
@@ -383,7 +408,16 @@ impl Rule for LinkCommand {
             ),
             Self::Uninvite { invitation } => invitation::withdraw(context, *invitation),
             Self::AskRegistration { email, language } => invitation::ask(context, email, language.as_ref()),
-            Self::AcceptInvitation { invitation, user } => invitation::accept(context, *invitation, user),
+            Self::AcceptInvitation { invitation, user } => {
+                invitation::accept(context, *invitation, user.without_password(), Some(user.password.clone()))
+            }
+            Self::AcceptWithPasskey { invitation, user, passkey } => {
+                invitation::accept(context, *invitation, user.clone(), None)?;
+                factor::add_first_passkey(context, user.id, passkey).map(|()| Reply::Done)
+            }
+            Self::SetFirstPasskey { user, link, passkey } => {
+                password::set_first_passkey(context, *user, *link, passkey)
+            }
             Self::AskSignIn { login, others, language } => {
                 sign_in::ask(context, login, others, language.as_ref())
             }
@@ -411,7 +445,9 @@ impl Rule for LinkCommand {
             Self::AskNewPassword { login, .. } => ("password-reset.request", typed(login)),
             Self::SetPassword { user, .. } => ("password-reset.complete", of(user)),
             Self::AskAddress { user, .. } => ("email.request", of(user)),
-            Self::ConfirmAddress { user, .. } => ("email.confirm", of(user)),
+            Self::ConfirmAddress { user, .. } | Self::SetFirstPasskey { user, .. } => {
+                ("email.confirm", of(user))
+            }
             Self::RefuseCode { user, .. } => ("email.refuse", of(user)),
             Self::UndoAddress { user, .. } => ("email.undo", of(user)),
             Self::Invite { roles, .. } => {
@@ -428,6 +464,7 @@ impl Rule for LinkCommand {
             Self::Uninvite { invitation } => ("invitation.withdraw", format!("invitation/{invitation}")),
             Self::AskRegistration { email, .. } => ("registration.request", typed(email.as_str())),
             Self::AcceptInvitation { user, .. } => ("invitation.accept", of(&user.id)),
+            Self::AcceptWithPasskey { user, .. } => ("invitation.accept", of(&user.id)),
             Self::AskSignIn { login, .. } => ("sign-in-code.request", typed(login)),
             Self::AskFactorCode { user, .. } | Self::AskStepUpCode { user, .. } => {
                 ("factor-code.request", of(user))

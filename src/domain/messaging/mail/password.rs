@@ -11,11 +11,13 @@ use super::{
 use crate::credential::origin::{self, Chosen};
 use crate::credential::{self, Cause};
 use crate::directory::ldap;
+use crate::factor::{self, FirstPasskey};
 use crate::federation::{Provider, exclusive};
 use crate::openid::email::{is_claimed, is_verified};
 use crate::user::User;
 use crate::{
-    AccountId, Context, Label, PasswordHash, Read, Rejection, Reply, UserId, account, level, lockout, user,
+    AccountId, Context, Email, Label, PasswordHash, Read, Rejection, Reply, UserId, account, level, lockout,
+    user,
 };
 
 /// Sends a link to the user with this login. The reply is the same if there is no such user, because it must not reveal
@@ -169,14 +171,40 @@ pub(super) fn set(
         origin::record_link_author(context, id, link, Chosen::Secret)?;
         address_change::finish_repair(context, id)?;
     } else {
-        if is_claimed(context.rows, context.account, &user::existing(context.rows, context.account, id)?)? {
-            credential::revoke(context, id, Cause::UnconfirmedAddressProven)?;
-        }
-        // The link was sent to the address, so its use confirms the address.
-        address::confirmed(context, id, &issued.email)?;
-        origin::forget_after_reset(context, id)?;
+        confirm_mailbox(context, id, &issued.email)?;
     }
     // An attacker who guessed passwords did not have the link, so the lockout is no longer needed.
     lockout::unlock(context, id)?;
     Ok(Reply::Done)
+}
+
+/// Uses the link for a first password to add a passkey instead. Any other link could replace the user's second factor this way.
+pub(super) fn set_first_passkey(
+    context: &mut Context<'_>,
+    id: UserId,
+    link: ItemId,
+    passkey: &FirstPasskey,
+) -> Result<Reply, Rejection> {
+    let issued = link::get_valid(context, id, Purpose::NewPassword, link)?;
+    if exclusive::applies_to(context.rows, context.account, id)?
+        || !first_password::is_first_credential(context.rows, context.account, id, link)?
+    {
+        return Err(Rejection::LinkExpired);
+    }
+    ldap::check_local_password(context.rows, context.account, id)?;
+
+    // The same ends as with a first password, including the link.
+    credential::revoke(context, id, Cause::PasswordChanged)?;
+    confirm_mailbox(context, id, &issued.email)?;
+    factor::add_first_passkey(context, id, passkey)?;
+    Ok(Reply::Done)
+}
+
+/// The link was sent to the address, so its use confirms the address.
+fn confirm_mailbox(context: &mut Context<'_>, id: UserId, email: &Email) -> Result<(), Rejection> {
+    if is_claimed(context.rows, context.account, &user::existing(context.rows, context.account, id)?)? {
+        credential::revoke(context, id, Cause::UnconfirmedAddressProven)?;
+    }
+    address::confirmed(context, id, email)?;
+    origin::forget_after_reset(context, id)
 }

@@ -4,7 +4,7 @@
 
 use super::{groups, is_one, ldap, posix, users};
 use crate::authority::Caller;
-use crate::ldap::posix::values::KEYS;
+use crate::ldap::posix::values::{KEYS, UNVERIFIED};
 use crate::user::attributes::{self, Attributes};
 use crate::{Context, GroupId, Principal, Rejection, UserId, level};
 
@@ -23,7 +23,7 @@ pub(crate) fn attributes(context: &Context<'_>, id: UserId, new: &Attributes) ->
     let writes_posix = posix::is_allowed(rows, account, directory.id);
     let is_managed = |key: &str| match &mapped {
         Some(options) => options.user_attributes.contains_key(key),
-        None => writes_posix || !KEYS.contains(&key),
+        None => key != UNVERIFIED && (writes_posix || !KEYS.contains(&key)),
     };
 
     let stored = attributes::of(rows, account, id)?;

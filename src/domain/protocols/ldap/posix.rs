@@ -20,7 +20,7 @@ use uuid::Uuid;
 
 use crate::leader_work::{self, Work};
 use crate::rows::{Table, tables};
-use crate::{AccountId, Context, Read, Rejection, Rows, UserId};
+use crate::{AccountId, Context, Read, Rejection, Rows};
 
 /// The counter of an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,13 +100,6 @@ pub(super) fn enable(context: &mut Context<'_>) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Reads all users again, to index the attributes that an earlier release has stored.
-fn sweep_again(context: &mut Context<'_>) -> Result<(), Rejection> {
-    let numbering = find(context.rows, context.account)?.unwrap_or(Numbering::NEW);
-    save(context.rows, context.account, Numbering { sweep: Numbering::NEW.sweep, ..numbering })?;
-    resume(context).map(drop)
-}
-
 /// Numbers the next page. Returns whether there was one.
 pub(super) fn resume(context: &mut Context<'_>) -> Result<bool, Rejection> {
     let Some(mut numbering) = find(context.rows, context.account)?.filter(|found| found.sweep.is_some())
@@ -121,10 +114,6 @@ pub(super) fn resume(context: &mut Context<'_>) -> Result<bool, Rejection> {
     }
     if let Some(Sweep::Users(after)) = numbering.sweep {
         let users = read_page(context, &tables::USER, after)?;
-        for user in &users {
-            claims::index_existing(context, UserId::new(*user))?;
-        }
-
         let last = numbering.assign_page(context, &users)?;
         numbering.sweep = last.is_some().then_some(Sweep::Users(last));
     }

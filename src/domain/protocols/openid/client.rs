@@ -188,6 +188,12 @@ pub fn level_of(settings: &[ClientSetting]) -> u32 {
     }
     if settings
         .iter()
+        .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::KeepsNoAccounts(_))))
+    {
+        return level::ACCOUNTLESS_CLIENTS;
+    }
+    if settings
+        .iter()
         .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::RevokesOnLostClaims(_))))
     {
         return level::CLAIMED_GRANTS;

@@ -60,6 +60,8 @@ pub struct Options {
     pub withholds_scopes: bool,
     /// See [`claimed::tracks_all`].
     pub revokes_on_lost_claims: bool,
+    /// See [`keeps_no_accounts`].
+    pub keeps_no_accounts: bool,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -123,6 +125,7 @@ pub enum ClientOption {
     WithholdsScopes(bool),
     RevokesOnLostClaims(bool),
     IdRanges(Option<IdRanges>),
+    KeepsNoAccounts(bool),
 }
 
 impl Options {
@@ -176,6 +179,7 @@ impl Options {
             ClientOption::ContactUrl(url) => self.contact_url = url,
             ClientOption::WithholdsScopes(does) => self.withholds_scopes = does,
             ClientOption::RevokesOnLostClaims(does) => self.revokes_on_lost_claims = does,
+            ClientOption::KeepsNoAccounts(is_so) => self.keeps_no_accounts = is_so,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
@@ -360,6 +364,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         contact_url: contact_url(rows, account, client)?,
         withholds_scopes: resource::withholds_scopes(rows, account, client)?,
         revokes_on_lost_claims: claimed::tracks_all(rows, account, client),
+        keeps_no_accounts: keeps_no_accounts(rows, account, client),
     })
 }
 
@@ -371,6 +376,11 @@ pub fn trusts_names(rows: &dyn Read, account: AccountId) -> bool {
         || provisioning::is_used(rows, account)
         || keycloak::subject::list_sources(rows, account)
             .is_ok_and(|all| all.contains(&mapping::Source::Login))
+}
+
+/// Whether only those who have signed in can have access to the application, as with a CLI or a mobile app.
+pub fn keeps_no_accounts(rows: &dyn Read, account: AccountId, client: &ClientId) -> bool {
+    tables::CLIENT_NO_ACCOUNTS.has(rows, account, client.as_str().as_bytes())
 }
 
 /// Where a user without access can ask for it: an `https` or `mailto` URL.
@@ -596,6 +606,7 @@ pub(super) fn store(
         contact_url,
         withholds_scopes,
         revokes_on_lost_claims,
+        keeps_no_accounts,
     } = options;
     WITHHOLDS_SCOPES.set(context, client.as_str().as_bytes(), *withholds_scopes)?;
     saml::store(context, client, saml.as_ref())?;
@@ -614,6 +625,7 @@ pub(super) fn store(
     tables::CLIENT_PROFILE.set(rows, account, key, profile.as_ref())?;
     tables::CLIENT_CONTACT.set(rows, account, key, contact_url.as_ref())?;
     tables::CLIENT_TRACKS_CLAIMS.set(rows, account, key, revokes_on_lost_claims.then_some(&()))?;
+    tables::CLIENT_NO_ACCOUNTS.set(rows, account, key, keeps_no_accounts.then_some(&()))?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;

@@ -35,6 +35,7 @@ pub(super) fn enum_lines(text: &mut String) {
         AlertState::Network(NetworkTally { slot: 300, expires_at: at(), logins }),
         AlertState::Slot("network".to_owned()),
         AlertState::NextSlot(300),
+        AlertState::Block,
     ];
     let subjects = [
         AlertSubject::Network("network".to_owned()),
@@ -42,7 +43,12 @@ pub(super) fn enum_lines(text: &mut String) {
         AlertSubject::Many(AlertKind::RepeatedFailures),
     ];
 
-    variants_of("AlertCommand", &[DISMISS], text);
+    let address = [203, 0, 113, 7].into();
+    variants_of(
+        "AlertCommand",
+        &[DISMISS, AlertCommand::Block { address }, AlertCommand::Unblock { address }],
+        text,
+    );
     variants_of("AlertKind", &AlertKind::ALL, text);
     variants_of("AlertSubject", &subjects, text);
     variants_of("AlertState", &states, text);

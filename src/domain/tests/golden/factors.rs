@@ -22,7 +22,7 @@ fn totp_secret() -> TotpSecret {
     TotpSecret::new([0xcd; 20])
 }
 
-fn passkey() -> Passkey {
+pub(super) fn passkey() -> Passkey {
     Passkey {
         credential: vec![6, 7, 8],
         public_key: vec![9, 10],

@@ -1,6 +1,7 @@
 //! Samples of mails, their links, and the sign-in policy.
 
 use super::samples::{at, email, group, label, new_user, password, role, sealed, session, user};
+use crate::factor::FirstPasskey;
 use crate::mail::invitation::Invitation;
 use crate::mail::invitation::profile::Profile;
 use crate::mail::link::{IssuedLink, LinkCommand, Purpose};
@@ -9,7 +10,7 @@ use crate::mail::server::{MailServer, OAuthClient, OAuthGrant};
 use crate::mail::text::{MailText, TextKind};
 use crate::mail::{ConfirmedEmail, ItemId};
 use crate::sign_in::{Demand, Kind, SignInPolicy, SignInSetting};
-use crate::{Lifetime, Principal};
+use crate::{FactorId, Lifetime, Principal};
 
 pub(super) fn serial() -> ItemId {
     ItemId { revision: 300, number: 7 }
@@ -113,7 +114,21 @@ pub(super) fn link_commands() -> Vec<LinkCommand> {
         ),
         LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), profile(), None),
         LinkCommand::invite(vec![email()], vec![role()], vec![group()], Some(label()), profile(), Some(at())),
+        LinkCommand::AcceptWithPasskey {
+            invitation: link,
+            user: new_user().without_password(),
+            passkey: first_passkey(),
+        },
+        LinkCommand::SetFirstPasskey { user, link, passkey: first_passkey() },
     ]
+}
+
+fn first_passkey() -> Box<FirstPasskey> {
+    Box::new(FirstPasskey {
+        factor: FactorId::new(*user().uuid()),
+        label: label(),
+        passkey: super::factors::passkey(),
+    })
 }
 
 pub(super) fn profile() -> Profile {

@@ -113,6 +113,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::WithholdsScopes(true),
         ClientOption::RevokesOnLostClaims(true),
         ClientOption::IdRanges(Some(super::ldap::id_ranges())),
+        ClientOption::KeepsNoAccounts(true),
     ]
 }
 

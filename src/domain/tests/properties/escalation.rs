@@ -63,6 +63,8 @@ fn taken(action: &Action) -> Option<Principal> {
     )
     | Action::Link(
         LinkCommand::AcceptInvitation { user: NewUser { id: user, .. }, .. }
+        | LinkCommand::AcceptWithPasskey { user: PasswordlessUser { id: user, .. }, .. }
+        | LinkCommand::SetFirstPasskey { user, .. }
         | LinkCommand::SetPassword { user, .. }
         | LinkCommand::ConfirmAddress { user, .. }
         | LinkCommand::UndoAddress { user, .. },
@@ -273,6 +275,8 @@ impl Walk {
     fn mail_of(&self, action: &Action) -> Option<Mail> {
         let Action::Link(
             LinkCommand::AcceptInvitation { invitation: link, .. }
+            | LinkCommand::AcceptWithPasskey { invitation: link, .. }
+            | LinkCommand::SetFirstPasskey { link, .. }
             | LinkCommand::SetPassword { link, .. }
             | LinkCommand::ConfirmAddress { link, .. }
             | LinkCommand::UndoAddress { link, .. },
@@ -383,7 +387,7 @@ fn climb(mut walk: Walk, orders: Vec<Order>) -> Result<(), TestCaseError> {
             &action,
             &before
         );
-        let is_invited = matches!(action, Action::Link(LinkCommand::AcceptInvitation { .. }));
+        let is_invited = matches!(&action, Action::Link(command) if command.new_user().is_some());
         let may_add_user =
             before.holds(permission::WRITE_USERS) || (is_invited && before.holds(permission::INVITE_USERS));
         prop_assert!(!has_joined || may_add_user, "a user gained by {action:?}");

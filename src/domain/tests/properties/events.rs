@@ -81,7 +81,7 @@ fn commands_with_other_names_are_followed_by_a_record_of_the_user() {
         "user.set-password: password-reset.complete",
         "user.update: email",
     ];
-    for _ in 0..200 {
+    for _ in 0..1_000 {
         let events = follow(&with_links().new_tree(&mut runner).unwrap().current()).unwrap();
         seen.extend(events.iter().map(|event| format!("{}: {}", event.action, event.detail)));
         if expected.iter().all(|line| seen.contains(*line)) {

@@ -46,6 +46,7 @@ pub(super) fn of_users(users: &BoxedStrategy<UserId>) -> BoxedStrategy<Action> {
         6 => with_link().prop_map(|(user, link)| LinkCommand::ConfirmAddress { user, link }),
         1 => with_link().prop_map(|(user, link)| LinkCommand::UndoAddress { user, link }),
         2 => users.clone().prop_map(|user| LinkCommand::CreatePasswordLink { user }),
+        1 => with_link().prop_map(|(user, link)| LinkCommand::SetFirstPasskey { user, link, passkey: super::mails::first_passkey() }),
         2 => (with_link(), any_password()).prop_map(|((user, link), password)| {
             LinkCommand::SetPassword { user, link, password, history: 2 }
         }),
@@ -68,8 +69,7 @@ pub(super) fn of_newcomers() -> BoxedStrategy<Action> {
         }),
         1 => link().prop_map(|invitation| LinkCommand::Uninvite { invitation }),
         2 => address().prop_map(|email| LinkCommand::AskRegistration { email, language: None }),
-        5 => (link(), newcomer())
-            .prop_map(|(invitation, user)| LinkCommand::AcceptInvitation { invitation, user }),
+        5 => (link(), newcomer(), any::<bool>()).prop_map(super::mails::accept),
     ];
     prop_oneof![8 => links.prop_map(Action::Link), 1 => newcomer().prop_map(Action::Register)].boxed()
 }

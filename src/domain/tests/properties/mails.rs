@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 
 use super::config;
-use super::pools::{ACCOUNTS, account, any_email, any_password, any_role, any_user, user};
-use super::steps::{By, Step, new_user, user_action};
+use super::pools::{ACCOUNTS, account, any_email, any_password, any_role, any_user, session, user};
+use super::steps::{By, Step, new_user, passkey, user_action};
 use super::world::World;
+use crate::factor::{FactorCommand, FirstPasskey, Passkey};
 use crate::mail::ItemId;
 use crate::mail::invitation::Invitation;
 use crate::mail::link::{self, LinkCommand, Purpose};
@@ -16,12 +17,15 @@ use crate::mail::server::MailServer;
 use crate::mail::text::{MailText, TextKind};
 use crate::openid::{Base, OpenIdCommand};
 use crate::rows::tables;
-use crate::session::{NewSession, Proof};
+use crate::session::{Grant, NewRefresh, NewSession, Proof, UsedPasskey};
 use crate::settings::{Registration, SettingsChanges};
 use crate::sign_in::SignInSetting;
 use crate::testing::MemoryRows;
-use crate::user::UserChanges;
-use crate::{AccountId, Action, Actor, Command, Email, Label, Origin, Rejection, UserId};
+use crate::user::{Login, NewUser, UserChanges, UserCommand};
+use crate::{
+    AccountId, Action, Actor, Command, Email, FactorId, Label, Lifetime, Origin, Principal, Rejection, Reply,
+    UserId,
+};
 
 /// Configures a mail server, registration and sign-in by mail, and creates a link of each kind in the first account.
 pub(super) fn furnish(world: &mut World) {
@@ -115,6 +119,7 @@ fn of_users() -> BoxedStrategy<LinkCommand> {
         3 => (any_user(), any_mail(), any_password()).prop_map(|(user, link, password)| {
             LinkCommand::SetPassword { user, link, password, history: 2 }
         }),
+        2 => (any_user(), any_mail()).prop_map(|(user, link)| LinkCommand::SetFirstPasskey { user, link, passkey: first_passkey() }),
         3 => (any_user(), any_email())
             .prop_map(|(user, email)| LinkCommand::AskAddress { user, email, language: None }),
         3 => (any_user(), any_mail()).prop_map(|(user, link)| LinkCommand::ConfirmAddress { user, link }),
@@ -135,10 +140,22 @@ fn of_strangers() -> BoxedStrategy<LinkCommand> {
         1 => Just(LinkCommand::RemoveSupport),
         1 => any_mail().prop_map(|invitation| LinkCommand::Uninvite { invitation }),
         2 => any_email().prop_map(|email| LinkCommand::AskRegistration { email, language: None }),
-        4 => (any_mail(), new_user())
-            .prop_map(|(invitation, user)| LinkCommand::AcceptInvitation { invitation, user }),
+        4 => (any_mail(), new_user(), any::<bool>()).prop_map(accept),
     ]
     .boxed()
+}
+
+pub(super) fn accept((invitation, user, has_passkey): (ItemId, NewUser, bool)) -> LinkCommand {
+    if has_passkey {
+        LinkCommand::AcceptWithPasskey { invitation, user: user.without_password(), passkey: first_passkey() }
+    } else {
+        LinkCommand::AcceptInvitation { invitation, user }
+    }
+}
+
+pub(super) fn first_passkey() -> Box<FirstPasskey> {
+    let (factor, label) = (FactorId::new(uuid::Uuid::from_u128(77)), Label::parse("Phone").unwrap());
+    Box::new(FirstPasskey { factor, label, passkey: Passkey { is_security_key: false, ..passkey(77) } })
 }
 
 /// A placeholder for one of the newest suitable mails.
@@ -156,7 +173,9 @@ pub(super) fn fill_in(rows: &MemoryRows, account: AccountId, action: &mut Action
     } else if let Action::Mail(MailCommand::Retry { mail }) = action {
         pick(&mails, mail, None);
     } else if let Action::Link(
-        LinkCommand::Uninvite { invitation } | LinkCommand::AcceptInvitation { invitation, .. },
+        LinkCommand::Uninvite { invitation }
+        | LinkCommand::AcceptInvitation { invitation, .. }
+        | LinkCommand::AcceptWithPasskey { invitation, .. },
     ) = action
     {
         pick(&mails, invitation, Some(Purpose::Invitation));
@@ -178,7 +197,9 @@ pub(super) fn fill_in(rows: &MemoryRows, account: AccountId, action: &mut Action
 }
 
 fn link_of(command: &mut LinkCommand) -> Option<(&mut UserId, &mut ItemId, Purpose)> {
-    if let LinkCommand::SetPassword { user, link, .. } = command {
+    if let LinkCommand::SetPassword { user, link, .. } | LinkCommand::SetFirstPasskey { user, link, .. } =
+        command
+    {
         Some((user, link, Purpose::NewPassword))
     } else if let LinkCommand::ConfirmAddress { user, link } | LinkCommand::RefuseCode { user, link } =
         command
@@ -246,6 +267,8 @@ fn uses_link(action: &Action) -> bool {
                 | LinkCommand::ConfirmAddress { .. }
                 | LinkCommand::UndoAddress { .. }
                 | LinkCommand::AcceptInvitation { .. }
+                | LinkCommand::AcceptWithPasskey { .. }
+                | LinkCommand::SetFirstPasskey { .. }
                 | LinkCommand::ConfirmSupport { .. }
         )
     )
@@ -275,6 +298,47 @@ fn when_too_many_register_users_are_told_the_same_as_others() {
         let refused = world.rows.apply(world.at, &command);
         assert!(matches!(refused, Err(Rejection::LimitReached { .. })), "{address}: {refused:?}");
     }
+}
+
+#[test]
+fn a_link_adds_only_a_first_passkey_and_the_user_keeps_a_way_in() {
+    let (mut world, account, ann) = (World::new(), account(0), user(20));
+    let new =
+        super::world::new_user(20, "ann", Email::parse("ann@first").ok(), Vec::new()).without_password();
+    world.must(account, &Actor::System, Action::User(UserCommand::CreatePasswordless(new)));
+    let run = |world: &mut World, by: &Actor, action| {
+        let command =
+            Command { account, by: by.clone(), origin: Origin::default(), expect: Vec::new(), action };
+        world.rows.apply(world.at, &command)
+    };
+
+    for expected in [Ok(Reply::Done), Err(Rejection::LinkExpired)] {
+        world.must(account, &Actor::System, Action::User(UserCommand::SendFirstPassword { user: ann }));
+        let (link, _) =
+            link::newest(&world.rows, account, ann, Purpose::NewPassword, world.at).unwrap().unwrap();
+        let action = Action::Link(LinkCommand::SetFirstPasskey { user: ann, link, passkey: first_passkey() });
+
+        assert_eq!(run(&mut world, &Actor::Anonymous, action), expected);
+        assert_eq!(
+            link::newest(&world.rows, account, ann, Purpose::NewPassword, world.at).unwrap().is_none(),
+            expected.is_ok()
+        );
+    }
+
+    let (factor, id) = (first_passkey().factor, session(20));
+    let proof = Proof::Passkey {
+        user: ann,
+        used: UsedPasskey { factor, counter: 0, is_backed_up: false, is_verified: true },
+    };
+    let lifetime = Lifetime::from_secs(900);
+    let opening =
+        NewSession { id, proof, refresh: NewRefresh::None, lifetime, grant: Grant::native(lifetime) };
+    world.must(account, &Actor::Anonymous, Action::OpenSession(opening));
+    world.must(account, &Actor::System, Action::RemoveLogin { user: ann, login: Login::Email });
+
+    let own = Actor::SignedIn { principal: Principal::User(ann), session: id };
+    let removal = Action::Factor(FactorCommand::Remove { user: ann, factor });
+    assert_eq!(run(&mut world, &own, removal), Err(Rejection::LastCredential));
 }
 
 proptest! {

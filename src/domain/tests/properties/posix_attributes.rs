@@ -170,17 +170,30 @@ fn users_share_a_primary_group_but_no_private_one() {
 }
 
 #[test]
-fn attributes_from_before_the_upgrade_keep_their_rank() {
+fn values_from_before_the_upgrade_count_once_somebody_vouches_for_them() {
     let mut world = company();
+    let with = |more: &str| {
+        format!(r#"{{"loginShell":"/bin/zsh",{more}"sshPublicKey":"{OLD_KEY}","uidNumber":20001}}"#)
+    };
+    let values = |world: &World| {
+        (uids(world)[0], keys(world, ANN).len(), served(world).path(user(ANN), "loginShell").unwrap())
+    };
     set_level(&mut world, level::POSIX_ATTRIBUTES - 1);
-    set(&mut world, CLEO, r#"{"uidNumber":20001}"#);
-    set(&mut world, BEN, r#"{"uidNumber":20001}"#);
-    assert_eq!(tables::POSIX_HOLDER.count(&world.rows, account(0), &[], 1), 0);
+    set(&mut world, ANN, &with(""));
+    let saved = backup(&world.rows, account(0));
 
     set_level(&mut world, level::LEVEL);
-    set(&mut world, ANN, r#"{"uidNumber":20001}"#);
     opt_in(&mut world);
-    assert_eq!(uids(&world), [None, None, Some(20_001)]);
+    set(&mut world, ANN, &with(r#""office":"Oslo","#));
+    assert_eq!(values(&world), (None, 0, None));
+
+    for more in [r#""posixUnverified":false,"#, ""] {
+        set(&mut world, ANN, &with(more));
+        assert_eq!(values(&world), (Some(20_001), 1, Some("/bin/zsh".to_owned())));
+    }
+
+    restore(&mut world.rows, world.at, account(0), &saved).unwrap();
+    assert_eq!(values(&world), (None, 0, None));
 }
 
 #[test]

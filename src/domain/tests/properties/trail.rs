@@ -10,6 +10,7 @@ use super::isolation::changed;
 use super::pools::{ACCOUNTS, account};
 use super::world::World;
 use super::{config, core_history, history};
+use crate::audit::ACTIVE_FACTOR;
 use crate::audit::changes::Changes;
 use crate::audit::{self, Chain, Trail};
 use crate::console::ConsoleCommand;
@@ -88,6 +89,8 @@ proptest! {
             names.retain(|name| !SIDE_EFFECTS.contains(name));
             // So may records about the members and factors that it has changed.
             let derived = new.iter().filter(|record| DERIVED.contains(&record.action.as_str()) && record.detail == new[0].action);
+            // An added factor has a detail of its own.
+            let derived = derived.chain(new.iter().skip(1).filter(|record| record.action == "factor.add" && record.detail == ACTIVE_FACTOR));
             names.truncate(names.len() - derived.count());
             let others = names.iter().skip(1).filter(|name| !name.starts_with("user.")).count();
             let own = usize::from(!new.is_empty()) + others;

@@ -120,7 +120,7 @@ impl Run<'_> {
 
         differing.extend(removals.iter().flat_map(|removal| &removal.users));
         for (person, user) in listing.people.iter().zip(users) {
-            if user.is_none_or(|id| differing.contains(&id) && !person.entry.is_disabled) {
+            if user.is_none_or(|id| differing.contains(&id)) {
                 self.disputed.insert(person.entry.subject.to_string());
             }
             consume_budget().await;

@@ -162,6 +162,7 @@ fn of_options(options: &Options) -> Facts {
         contact_url,
         withholds_scopes,
         revokes_on_lost_claims,
+        keeps_no_accounts,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -193,6 +194,7 @@ fn of_options(options: &Options) -> Facts {
         .with_flag("allow_http", *allows_http)
         .with_flag("withhold_scopes", *withholds_scopes)
         .with_flag("revoke_on_lost_claims", *revokes_on_lost_claims)
+        .with_flag("keeps_no_accounts", *keeps_no_accounts)
         .with_optional("profile", profile.map(SecurityProfile::name))
         .with_value("contact_url", contact_url.as_ref().map(Value::public_url))
         .with_optional("recipe", recipe.as_ref())

@@ -10,8 +10,8 @@ use crate::authority::Me;
 use crate::mail::ItemId;
 use crate::rows::tables;
 use crate::user::attributes::{self, Attributes};
-use crate::user::{self, NewUser, UserChanges};
-use crate::{AccountId, Context, Email, Read, Rejection, UserId, UserName};
+use crate::user::{self, PasswordlessUser, UserChanges};
+use crate::{AccountId, Context, Email, PasswordHash, Read, Rejection, UserId, UserName};
 
 /// What the inviting principal has chosen for the new user, besides roles and groups.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,10 +48,15 @@ impl Profile {
     }
 
     /// Creates the user. The username of the invitation takes precedence over one that the person has chosen.
-    pub(super) fn create_user(&self, context: &mut Context<'_>, mut new: NewUser) -> Result<(), Rejection> {
+    pub(super) fn create_user(
+        &self,
+        context: &mut Context<'_>,
+        mut new: PasswordlessUser,
+        password: Option<PasswordHash>,
+    ) -> Result<(), Rejection> {
         let name = self.free_name(context.rows, context.account)?.cloned();
         new.name.take_if(|_| name.is_some());
-        user::create(context, &new, false)?;
+        user::insert(context, &new, password, false)?;
 
         // This is a separate step, because the limits of self-service apply to the name in `new`, but not to this one.
         self.write(context, new.id, name)

@@ -95,7 +95,9 @@ pub enum Skip {
     AttributesTooLarge,
     #[error("another server has shown it otherwise, and this one may lag behind")]
     MayBeOutdated,
-    #[error("another server has shown it as disabled or missing, and this one may lag behind")]
+    #[error(
+        "it is disabled, and this server may lag behind. If that lasts, change the user's source to Local and back"
+    )]
     StaysDisabled,
     #[error("{0}")]
     Ended(EndedSubject),

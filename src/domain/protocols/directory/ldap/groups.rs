@@ -234,12 +234,10 @@ fn record(
     group: GroupId,
     user: UserId,
 ) -> Result<(), Rejection> {
-    if let Some(subject) = subject_of(context.rows, context.account, source.provider.uid, user)? {
-        if source.is_trusted(context, &subject)? {
-            source.record_change(context, &subject, None)?;
-        } else if !is_leaver(context, user)? {
-            source.record_conflict(context, &subject)?;
-        }
+    if let Some(subject) = subject_of(context.rows, context.account, source.provider.uid, user)?
+        && (source.is_trusted(context, &subject)? || !is_leaver(context, user)?)
+    {
+        source.record_change(context, &subject, None)?;
     }
     audit::append_beside(
         context,

@@ -12,8 +12,8 @@
 //! | it has the database of one of them, whose URL the provider no longer lists | current |
 //! | otherwise | it may lag |
 //!
-//! A server that may lag can still disable a user and report a newer password. It becomes current when a sync finds that it
-//! agrees with all that is stored. A confirmed sync also removes the users, groups and memberships that it lacks, and never
+//! A server that may lag can still disable a user and report a newer password. It becomes current only when a sync finds that it
+//! agrees with all that is stored, also about a disabled user: it could enable her with what it has. A confirmed sync also removes the users, groups and memberships that it lacks, and never
 //! takes anything else from it: an older membership, address or SSH key could give access to the wrong person.
 
 use serde::{Deserialize, Serialize};
@@ -158,7 +158,7 @@ impl Source<'_> {
         Ok(changed_at != 0 && row.is_some_and(|row| changed_at < row.value.enabled_at))
     }
 
-    /// Call this after each change of the entry's user or group. The server is current for it from then on.
+    /// Call this after each change of the entry's user or group. A server that was current for it is the only one from then on.
     pub(super) fn record_change(
         &self,
         context: &mut Context<'_>,
@@ -166,6 +166,10 @@ impl Source<'_> {
         enabled_at: Option<u64>,
     ) -> Result<(), Rejection> {
         let Some(replica) = self.replica else { return Ok(()) };
+        if !self.is_trusted(context, subject)? {
+            return self.record_conflict(context, subject);
+        }
+
         let before = find(context.rows, context.account, self.provider.uid, subject)?
             .map(|row| row.value)
             .unwrap_or_default();
@@ -182,13 +186,9 @@ impl Source<'_> {
         tables::LDAP_EVIDENCE.put(context.rows, context.account, &key(self.provider.uid, subject), &after)
     }
 
-    /// Call this after a confirmed removal at a server that may lag. No server has shown the resulting state, so none is current
-    /// until it agrees, or has received what both had.
-    pub(super) fn record_conflict(
-        &self,
-        context: &mut Context<'_>,
-        subject: &ExternalName,
-    ) -> Result<(), Rejection> {
+    /// A server that may lag has ended some access. No server has shown the resulting state, so none is current until it agrees,
+    /// or has received what both had.
+    fn record_conflict(&self, context: &mut Context<'_>, subject: &ExternalName) -> Result<(), Rejection> {
         let before = find(context.rows, context.account, self.provider.uid, subject)?;
         let (Some(replica), Some(before)) = (self.replica, before) else { return Ok(()) };
 

@@ -176,9 +176,10 @@ fn update_from_lagging(
         counts.users_updated = follow_password(context, source, id, entry)?.into();
     }
 
-    // Nothing else about a leaver gives access, or is worth holding a sync for.
-    if leavers::find(context.rows, account, id)?.is_some() {
-        return Ok(Outcome { skip: (!entry.is_disabled).then_some(Skip::StaysDisabled), ..counts.into() });
+    // A leaver has no access, so no sync is held for her.
+    let is_leaver = leavers::find(context.rows, account, id)?.is_some();
+    if is_leaver && !entry.is_disabled {
+        return Ok(Outcome { skip: Some(Skip::StaysDisabled), ..counts.into() });
     }
 
     // An error discards the attempt.
@@ -186,7 +187,8 @@ fn update_from_lagging(
         let differs = update(context, source, id, entry, details)?.has_effect();
         if differs { Err(Rejection::Misplaced(String::new())) } else { Ok(()) }
     })?;
-    Ok(Outcome { skip: rest.err().map(|_| Skip::MayBeOutdated), ..counts.into() })
+    let skip = if is_leaver { Skip::StaysDisabled } else { Skip::MayBeOutdated };
+    Ok(Outcome { skip: rest.is_err().then_some(skip), ..counts.into() })
 }
 
 /// Finds or creates the user of an entry that has none.

@@ -3,6 +3,10 @@
 //! The index covers all users, whether an application serves their attributes or not. So the first holder of a number is the same
 //! in every tree, and does not depend on when an application opts in.
 //!
+//! # Why only users with a row have POSIX values
+//! Earlier releases stored these attributes without regard to who wrote them: an import from Keycloak brought whatever users had
+//! typed there. Such attributes have no row here, also after a restore, and get none until somebody vouches for them.
+//!
 //! # Why a former holder can stay in the index
 //! Whoever has the same UID would inherit her files without anybody deciding that. So she keeps her place while others wait, and
 //! somebody must remove the number from them and set it again.
@@ -10,7 +14,7 @@
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::values::{GID_NUMBER, UID_NUMBER, read_number};
+use super::values::{GID_NUMBER, KEYS, UID_NUMBER, UNVERIFIED, is_verified, read_number};
 use crate::rows::tables;
 use crate::user::attributes::{self, Attributes};
 use crate::{AccountId, Context, Read, Rejection, UserId, level};
@@ -46,6 +50,11 @@ pub(super) fn of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Cl
     Ok(stored.map(|row| row.value).unwrap_or_default())
 }
 
+/// Whether the user has POSIX values that count.
+pub(super) fn has_row(rows: &dyn Read, account: AccountId, user: UserId) -> bool {
+    tables::POSIX_CLAIMS.has(rows, account, user.uuid().as_bytes())
+}
+
 /// The first `limit` users whose attribute has this number.
 pub fn list_holders(
     rows: &dyn Read,
@@ -78,31 +87,29 @@ pub(crate) fn update(context: &mut Context<'_>, user: UserId, new: &Attributes) 
     if context.level < level::POSIX_ATTRIBUTES {
         return Ok(());
     }
-    index_existing(context, user)?;
+
+    let old = attributes::of(context.rows, context.account, user)?;
+    let is_from_earlier_release =
+        has_values(&old) && is_verified(&old) && !has_row(context.rows, context.account, user);
+    let is_vouched_for = new.member(UNVERIFIED) == Some("false");
+    if !has_values(new) || !is_verified(new) || (is_from_earlier_release && !is_vouched_for) {
+        return forget(context, user);
+    }
 
     let before = of(context.rows, context.account, user)?;
     let uid = claim(context, user, NumberKind::Uid, before.uid, read_number(new, UID_NUMBER))?;
     let gid = claim(context, user, NumberKind::Gid, before.gid, read_number(new, GID_NUMBER))?;
-    store(context, user, before, Claims { uid, gid })
+    store(context, user, before, Some(Claims { uid, gid }))
 }
 
-/// Indexes attributes that an earlier release has stored. They rank by their last change.
-pub(super) fn index_existing(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
-    if context.level < level::POSIX_ATTRIBUTES
-        || tables::POSIX_CLAIMS.has(context.rows, context.account, user.uuid().as_bytes())
-    {
-        return Ok(());
-    }
-    let Some(row) = attributes::find(context.rows, context.account, user)? else { return Ok(()) };
-
-    let read = |key| read_number(&row.value, key).map(|number| Claim { number, position: row.revision });
-    store(context, user, Claims::default(), Claims { uid: read(UID_NUMBER), gid: read(GID_NUMBER) })
+fn has_values(attributes: &Attributes) -> bool {
+    attributes.members().iter().any(|(key, _)| KEYS.contains(key))
 }
 
-/// For a deleted user.
+/// For a deleted user, or one without values that count.
 pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Rejection> {
     let before = of(context.rows, context.account, user)?;
-    store(context, user, before, Claims::default())
+    store(context, user, before, None)
 }
 
 fn claim(
@@ -127,8 +134,14 @@ fn claim(
     Ok(Some(Claim { number, position: context.revision.max(after_first) }))
 }
 
-fn store(context: &mut Context<'_>, user: UserId, before: Claims, after: Claims) -> Result<(), Rejection> {
-    if before == after {
+fn store(
+    context: &mut Context<'_>,
+    user: UserId,
+    before: Claims,
+    row: Option<Claims>,
+) -> Result<(), Rejection> {
+    let after = row.unwrap_or_default();
+    if before == after && row.is_some() == has_row(context.rows, context.account, user) {
         return Ok(());
     }
 
@@ -143,8 +156,7 @@ fn store(context: &mut Context<'_>, user: UserId, before: Claims, after: Claims)
         }
     }
 
-    let row = (after != Claims::default()).then_some(&after);
-    tables::POSIX_CLAIMS.set(context.rows, context.account, user.uuid().as_bytes(), row)
+    tables::POSIX_CLAIMS.set(context.rows, context.account, user.uuid().as_bytes(), row.as_ref())
 }
 
 fn release(context: &mut Context<'_>, user: UserId, kind: NumberKind, claim: Claim) -> Result<(), Rejection> {

@@ -18,8 +18,9 @@ pub const UID_NUMBER: &str = "uidNumber";
 pub const GID_NUMBER: &str = "gidNumber";
 pub const HOME_DIRECTORY: &str = "homeDirectory";
 pub const LOGIN_SHELL: &str = "loginShell";
-/// An import sets this if the user may have written the other values. None of them counts until an administrator removes it.
-const UNVERIFIED: &str = "posixUnverified";
+/// An import sets this if the user may have written the other values. None of them counts until an administrator sets it to
+/// `false`, or removes it.
+pub const UNVERIFIED: &str = "posixUnverified";
 /// All attributes that decide who a user is on a host.
 pub const KEYS: [&str; 6] = [UID_NUMBER, GID_NUMBER, HOME_DIRECTORY, LOGIN_SHELL, ssh_key::KEY, UNVERIFIED];
 
@@ -58,24 +59,29 @@ pub(crate) fn store_ranges(
     client: &ClientId,
     ranges: Option<IdRanges>,
 ) -> Result<(), Rejection> {
-    let before = ranges_of(context.rows, context.account, client)?;
-    if ranges == before {
+    if ranges == ranges_of(context.rows, context.account, client)? {
         return Ok(());
-    }
-
-    if before.is_none() {
-        super::sweep_again(context)?;
     }
     tables::CLIENT_ID_RANGES.set(context.rows, context.account, client.as_str().as_bytes(), ranges.as_ref())
 }
 
-fn is_verified(attributes: &Attributes) -> bool {
-    attributes.member(UNVERIFIED).is_none()
+pub(super) fn is_verified(attributes: &Attributes) -> bool {
+    matches!(attributes.member(UNVERIFIED), None | Some("false"))
+}
+
+/// The attributes for an export. They say whether their POSIX values count, because an import doubts those of earlier releases.
+pub fn read_for_export(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Attributes, Rejection> {
+    let stored = attributes::of(rows, account, user)?;
+    if !claims::has_row(rows, account, user) {
+        return Ok(stored);
+    }
+    // Without room for the key, the values wait for an administrator.
+    Ok(stored.with_member(UNVERIFIED, Some("false")).unwrap_or(stored))
 }
 
 /// A JSON number or a string of digits, as a directory stores it. Never 0, which is the superuser.
 pub(super) fn read_number(attributes: &Attributes, key: &str) -> Option<u32> {
-    let value = attributes.member(key).filter(|_| is_verified(attributes))?;
+    let value = attributes.member(key)?;
     let digits = attributes::unquote(value).unwrap_or(value);
     let number = digits.parse().ok().filter(|_| digits.bytes().all(|byte| byte.is_ascii_digit()))?;
     (1..=MAX_NUMBER).contains(&number).then_some(number)
@@ -84,8 +90,7 @@ pub(super) fn read_number(attributes: &Attributes, key: &str) -> Option<u32> {
 /// An absolute path that fits one field of `passwd`. A backslash starts a JSON escape.
 fn read_path<'a>(attributes: &'a Attributes, key: &str) -> Option<&'a str> {
     let path = attributes::unquote(attributes.member(key)?)?;
-    let is_valid = is_verified(attributes)
-        && path.starts_with('/')
+    let is_valid = path.starts_with('/')
         && path.len() <= MAX_PATH_BYTES
         && !path.contains(|c: char| c.is_control() || c.is_whitespace() || matches!(c, ':' | '\\'))
         && !path.split('/').any(|segment| segment == "..");
@@ -142,14 +147,19 @@ impl PosixValues<'_> {
 
     /// The value of [`HOME_DIRECTORY`] or [`LOGIN_SHELL`], if it is valid.
     pub fn path(&self, user: UserId, key: &str) -> Result<Option<String>, Rejection> {
-        let stored = attributes::of(self.rows, self.account, user)?;
-        Ok(read_path(&stored, key).map(str::to_owned))
+        Ok(read_path(&self.verified_attributes(user)?, key).map(str::to_owned))
     }
 
     pub fn ssh_keys(&self, user: UserId) -> Result<Vec<String>, Rejection> {
-        let stored = attributes::of(self.rows, self.account, user)?;
-        let keys = if is_verified(&stored) { ssh_key::list(&stored) } else { Vec::new() };
-        Ok(keys.iter().map(|key| key.line.to_owned()).collect())
+        let stored = self.verified_attributes(user)?;
+        Ok(ssh_key::list(&stored).iter().map(|key| key.line.to_owned()).collect())
+    }
+
+    fn verified_attributes(&self, user: UserId) -> Result<Attributes, Rejection> {
+        if !claims::has_row(self.rows, self.account, user) {
+            return Ok(Attributes::default());
+        }
+        attributes::of(self.rows, self.account, user)
     }
 
     /// Whether a user without a `gidNumber` had this UID before anybody had it as a GID.

@@ -305,3 +305,18 @@ fn emails_are_opt_in_and_few() {
         assert_eq!(outbox::list(&company.0.rows, account(), None, 99).unwrap().len(), expected);
     }
 }
+
+#[test]
+fn a_block_covers_an_ipv6_network_and_expires() {
+    let mut company = Company::new(2);
+    let address = alert::block::parse_address("2001:db8::/64").unwrap();
+    company.0.execute(Actor::System, Action::Alert(AlertCommand::Block { address })).unwrap();
+
+    for (from, hours, is_blocked) in
+        [("2001:db8::7", 167, true), ("2001:db8:0:1::7", 0, false), ("2001:db8::7", 169, false)]
+    {
+        let now = Timestamp(company.0.now + hours * HOUR);
+        let found = alert::block::find_for(&company.0.rows, account(), &origin(from), now).unwrap();
+        assert_eq!(found.is_some(), is_blocked, "{from} after {hours} hours");
+    }
+}

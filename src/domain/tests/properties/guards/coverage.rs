@@ -28,7 +28,10 @@ const REASONS: [(&str, &[&str]); 12] = [
             "LdapSource RecordBind",
         ],
     ),
-    ("It hides or sends an alert, which no guard reads.", &["Alert", "LdapSource ReportStale"]),
+    (
+        "It hides or sends an alert, or blocks an address, which no guard reads.",
+        &["Alert", "LdapSource ReportStale"],
+    ),
     (
         "It chooses the `iss` or other claims of tokens, which no guard reads.",
         &["OpenId SetRealm", "OpenId NoteRealmSignIn", "OpenId NoteClaims"],

@@ -180,3 +180,23 @@ fn a_server_that_may_lag_disables_a_user_whom_the_settings_exclude() {
         assert_eq!(world.user(ANN).is_active(), is_active);
     }
 }
+
+#[test]
+fn disabling_a_user_does_not_make_a_server_current_for_her() {
+    let mut world = World::new(false);
+    let named = |name: &str, changed_at, is_disabled| Change::UserWithDetails {
+        new_id: BOB,
+        entry: UserEntry { is_disabled, ..entry("1", name) },
+        details: UserDetails { changed_at, ..UserDetails::default() },
+    };
+    world.store_from(replica(0, [5, 0, 0]), named("new", 5, false));
+
+    world.store_from(replica(1, [4, 6, 0]), named("old", 6, true));
+    for server in [replica(1, [4, 7, 0]), replica(0, [5, 0, 0])] {
+        world.store_from(server, named("old", 7, false));
+        assert!(!world.user(ANN).is_active());
+    }
+
+    world.store_from(replica(1, [5, 8, 0]), named("new", 7, false));
+    assert!(world.user(ANN).is_active());
+}
