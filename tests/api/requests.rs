@@ -441,7 +441,7 @@ impl Things {
                 | "suspend-policies" | "imports" | "stop" | "test" | "retry" | "options" | "password-link"
                 | "secret" | "recover" | "close" | "repeat" | "suspend" | "resume",
             )
-            | ("PUT", "{role}" | "deletion") => return None,
+            | ("PUT", "{role}" | "{address}" | "deletion") => return None,
             ("POST", _) if route.pattern.contains("/saml/keys") => return None,
             ("POST", _) if route.pattern.starts_with("/v1/cluster/members/") && verb == "revoke" => {
                 return None;

@@ -23,7 +23,7 @@ use trial::Trial;
 pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 11] = [
+const REASONS: [(&str, &[&str]); 12] = [
     (
         "It reads and writes a few rows of one provider.",
         &[
@@ -36,6 +36,7 @@ const REASONS: [(&str, &[&str]); 11] = [
     ),
     ("It reads and writes single rows.", &["Trail ConfirmRetention", "Directory AllowPosix"]),
     ("It reads at most 100 networks and 100 policies, and what one policy names.", &["AccessPolicy"]),
+    ("It reads the rows of one user who has never signed in.", &["Link SetFirstPasskey"]),
     ("It reads at most 200 alerts, or 1,000 blocked addresses.", &["Alert"]),
     (
         "It reads and writes single rows, and prunes at most four.",

@@ -257,7 +257,16 @@ async fn a_leaver_whom_a_lost_controller_has_shown_holds_no_sync() {
     corp.sync(json!({})).await;
 
     corp.server.state().fault = Some(Fault::Down);
-    for (flags, status) in [("512", "disabled"), ("514", "disabled"), ("512", "active")] {
+    let former: &[&str] = &["user0"];
+    for (flags, team, status) in [
+        ("512", former, "disabled"),
+        ("514", former, "disabled"),
+        // She would get her former group back.
+        ("512", former, "disabled"),
+        ("514", &[], "disabled"),
+        ("512", &[], "active"),
+    ] {
+        replica.set_members("team", team);
         replica.set("user0", "userAccountControl", &[flags]);
         assert_eq!(corp.sync(json!({})).await["state"], "done");
         assert_eq!(corp.status("user0").await, status);

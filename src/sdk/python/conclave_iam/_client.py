@@ -720,6 +720,23 @@ class Client(BaseClient):
         call = Call("POST", "/v1/accounts/{account}/signing-keys", ConditionalOptions, options, json=body)
         return cast("types.RotateSigningKeyResponse", self._json(call))
 
+    def block_address(self, address: str, **options: Unpack[WriteOptions]) -> None:
+        """Blocks passwords from an IP address for 7 days.
+
+        Sign-ins with a password get 429, and count towards no lockout. Passkeys, SSO and open sessions keep
+        working. An IPv6 address blocks its /64. You cannot block your own address. Permission: `*`.
+
+        `address`: An IPv4 or IPv6 address.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/blocked-addresses/{address}",
+            WriteOptions,
+            options,
+            path_values={"address": address},
+        )
+        self._send(call)
+
     def dismiss_alert(self, alert: str, **options: Unpack[WriteOptions]) -> None:
         """Dismisses an alert.
 
@@ -1080,6 +1097,14 @@ class Client(BaseClient):
             },
         )
         return self._items(call)
+
+    def list_blocked_addresses(self, **options: Unpack[ReadOptions]) -> types.BlockedAddressPage:
+        """Lists the blocked IP addresses.
+
+        There are at most 1,000, in one page. Permission: `iam:audit:read`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/blocked-addresses", ReadOptions, options)
+        return cast("types.BlockedAddressPage", self._json(call))
 
     def list_cluster_audit(
         self,
@@ -1473,6 +1498,22 @@ class Client(BaseClient):
             },
         )
         return self._items(call)
+
+    def unblock_address(self, address: str, **options: Unpack[WriteOptions]) -> None:
+        """Unblocks an IP address.
+
+        It succeeds also if the address is not blocked. Permission: `*`.
+
+        `address`: An IPv4 or IPv6 address.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/blocked-addresses/{address}",
+            WriteOptions,
+            options,
+            path_values={"address": address},
+        )
+        self._send(call)
 
     def evaluate(self, body: types.Evaluation, **options: Unpack[ReadOptions]) -> types.EvaluationDecision:
         """Decides whether a subject may perform an action on a resource.

@@ -1129,6 +1129,24 @@ class BindingPage(TypedDict):
     """The cursor of the next page; missing on the last."""
 
 
+class BlockedAddress(TypedDict):
+    """An IP address from which no password is accepted."""
+
+    address: str
+    """An IPv4 address, or an IPv6 /64."""
+    expires_at: str
+    """When the block ends (RFC 3339)."""
+
+
+class BlockedAddressPage(TypedDict):
+    """A page of a list."""
+
+    items: list[BlockedAddress]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
 class Brand(TypedDict):
     """The branding of the hosted pages and emails."""
 
@@ -1286,6 +1304,8 @@ class Client(TypedDict):
     """Claim mappings: at most 50."""
     contact_url: NotRequired[str]
     """Where a user without access can ask for it: an `https` or `mailto` URL."""
+    keeps_no_accounts: NotRequired[bool]
+    """Whether the application keeps no accounts of its own."""
     launcher: NotRequired[Launcher]
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
@@ -1513,6 +1533,10 @@ class ClientPatch(TypedDict):
     """The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped."""
     jwks_uri: NotRequired[str | None]
     """The `https` URL of the client's JWKS, instead of `jwks`."""
+    keeps_no_accounts: NotRequired[bool | None]
+    """Whether the application keeps no accounts of its own, like a CLI. An offboarding then lists it only if the
+    user has opened it, or if it has provisioning. Default: `false`.
+    """
     keycloak: NotRequired[KeycloakPatch | None]
     """The settings of `token_format: "keycloak"`. They imply that format, unless the request names another."""
     launcher: NotRequired[LauncherPatch | None]
@@ -3815,6 +3839,10 @@ class NewClient(TypedDict):
     """The client's public keys as a JWKS, for `private_key_jwt`: at most 16384 bytes. Private members are dropped."""
     jwks_uri: NotRequired[str | None]
     """The `https` URL of the client's JWKS, instead of `jwks`."""
+    keeps_no_accounts: NotRequired[bool | None]
+    """Whether the application keeps no accounts of its own, like a CLI. An offboarding then lists it only if the
+    user has opened it, or if it has provisioning. Default: `false`.
+    """
     keycloak: NotRequired[KeycloakPatch | None]
     """The settings of `token_format: "keycloak"`. They imply that format, unless the request names another."""
     launcher: NotRequired[LauncherPatch | None]
@@ -3921,6 +3949,8 @@ class NewClientWithSecret(TypedDict):
     """Claim mappings: at most 50."""
     contact_url: NotRequired[str]
     """Where a user without access can ask for it: an `https` or `mailto` URL."""
+    keeps_no_accounts: NotRequired[bool]
+    """Whether the application keeps no accounts of its own."""
     launcher: NotRequired[Launcher]
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
@@ -4290,6 +4320,8 @@ class NewIdentityProvider(TypedDict):
 class NewInvitations(TypedDict):
     """New invitations."""
 
+    application: NotRequired[str | None]
+    """The ID of the application that the email names, and to which the new user continues."""
     attributes: NotRequired[dict[str, Any] | None]
     """The attributes of each new user: a JSON object of at most 8 KiB. Requires `iam:roles:assign`, also when the
     invitation is accepted.

@@ -328,6 +328,16 @@ export abstract class Operations {
   }
 
   /**
+   * Blocks passwords from an IP address for 7 days
+   *
+   * Sign-ins with a password get 429, and count towards no lockout. Passkeys, SSO and open sessions keep working.
+   * An IPv6 address blocks its /64. You cannot block your own address. Permission: `*`.
+   */
+  blockAddress(address: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/blocked-addresses/${address}`, keyed: true }, options);
+  }
+
+  /**
    * Dismisses an alert
    *
    * An attack that continues raises a new alert 24 hours after this one. Permission: `iam:settings:write`.
@@ -443,6 +453,15 @@ export abstract class Operations {
   }
 
   /**
+   * Lists the blocked IP addresses
+   *
+   * There are at most 1,000, in one page. Permission: `iam:audit:read`.
+   */
+  listBlockedAddresses(options?: c.ReadOptions): c.Call<t.BlockedAddressPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/blocked-addresses`, response: "json" }, options);
+  }
+
+  /**
    * Reads an audit log, as an operator
    *
    * The log of an account, or the cluster's own log, for events that belong to no account.
@@ -484,6 +503,15 @@ export abstract class Operations {
   /** Yields the items of all pages of `listOcsfEvents`. `limit` is the page size. */
   iterOcsfEvents(query?: t.ListOcsfEventsQuery, options?: c.ReadOptions): AsyncGenerator<t.OcsfEvent, void, undefined> {
     return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/audit/ocsf`, query, queryKeys: ["trail", "action", "target", "by", "user", "success", "since", "until", "order", "about", "address", "raw", "describe", "limit", "cursor", "after"], response: "json" }, options);
+  }
+
+  /**
+   * Unblocks an IP address
+   *
+   * It succeeds also if the address is not blocked. Permission: `*`.
+   */
+  unblockAddress(address: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/blocked-addresses/${address}`, keyed: true }, options);
   }
 
   /**

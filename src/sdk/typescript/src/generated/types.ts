@@ -1080,6 +1080,22 @@ export interface BindingPage {
   next?: string;
 }
 
+/** An IP address from which no password is accepted. */
+export interface BlockedAddress {
+  /** An IPv4 address, or an IPv6 /64. */
+  address: string;
+  /** When the block ends (RFC 3339). */
+  expires_at: string;
+}
+
+/** A page of a list. */
+export interface BlockedAddressPage {
+  /** The items on this page. */
+  items: BlockedAddress[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
 /** The branding of the hosted pages and emails. */
 export interface Brand {
   /** The accent color, like `#1f5f4a`. It is darkened or lightened where contrast requires it. */
@@ -1230,6 +1246,8 @@ export interface Client {
   claims?: ClaimMapping[];
   /** Where a user without access can ask for it: an `https` or `mailto` URL. */
   contact_url?: string;
+  /** Whether the application keeps no accounts of its own. */
+  keeps_no_accounts?: boolean;
   /** How the application appears in My apps. */
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
@@ -1463,6 +1481,11 @@ export interface ClientPatch {
   jwks?: { [key: string]: unknown } | null;
   /** The `https` URL of the client's JWKS, instead of `jwks`. */
   jwks_uri?: string | null;
+  /**
+   * Whether the application keeps no accounts of its own, like a CLI. An offboarding then lists it only if the
+   * user has opened it, or if it has provisioning. Default: `false`.
+   */
+  keeps_no_accounts?: boolean | null;
   /** The settings of `token_format: "keycloak"`. They imply that format, unless the request names another. */
   keycloak?: KeycloakPatch | null;
   /** How the application appears in My apps. */
@@ -3754,6 +3777,11 @@ export interface NewClient {
   jwks?: { [key: string]: unknown } | null;
   /** The `https` URL of the client's JWKS, instead of `jwks`. */
   jwks_uri?: string | null;
+  /**
+   * Whether the application keeps no accounts of its own, like a CLI. An offboarding then lists it only if the
+   * user has opened it, or if it has provisioning. Default: `false`.
+   */
+  keeps_no_accounts?: boolean | null;
   /** The settings of `token_format: "keycloak"`. They imply that format, unless the request names another. */
   keycloak?: KeycloakPatch | null;
   /** How the application appears in My apps. */
@@ -3869,6 +3897,8 @@ export interface NewClientWithSecret {
   claims?: ClaimMapping[];
   /** Where a user without access can ask for it: an `https` or `mailto` URL. */
   contact_url?: string;
+  /** Whether the application keeps no accounts of its own. */
+  keeps_no_accounts?: boolean;
   /** How the application appears in My apps. */
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
@@ -4263,6 +4293,8 @@ export interface NewIdentityProvider {
 
 /** New invitations. */
 export interface NewInvitations {
+  /** The ID of the application that the email names, and to which the new user continues. */
+  application?: string | null;
   /**
    * The attributes of each new user: a JSON object of at most 8 KiB. Requires `iam:roles:assign`, also when the
    * invitation is accepted.
