@@ -2,7 +2,7 @@
 """Somebody at Chromium adds a security key and then a passkey, signs in with it in each way that there is, and removes it.
 
 `passkeys.py FOLDER` saves a picture of each page. Both are on virtual devices of Debian's `chromium`. Needs the Python
-packages of requirements-pages.txt.
+packages of requirements-walk.txt.
 """
 
 import re
@@ -13,6 +13,7 @@ from typing import Any
 
 from pages import REDIRECT_URI, Visitor, chromium
 from playwright.sync_api import sync_playwright
+from walk import Mailbox
 
 from cluster import Cluster, expect
 
@@ -201,8 +202,9 @@ def join(owner: Owner) -> None:
     """Accepts an invitation with a passkey, and signs in with it again."""
     cluster = owner.cluster
     device = Device(owner)
-    sent = cluster.ask("POST", f"/v1/accounts/{cluster.account}/invitations", {"emails": ["nora@example.com"]})
-    owner.page.goto(sent["items"][0]["link"])
+    mailbox = Mailbox(cluster)
+    cluster.ask("POST", f"/v1/accounts/{cluster.account}/invitations", {"emails": ["nora@example.com"]})
+    owner.page.goto(mailbox.link("nora@example.com", "invitation"))
     owner.look("invitation-passkey", "Create an account")
     owner.fill(first_name="Nora")
     owner.press("Add a passkey")

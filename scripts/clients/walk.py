@@ -238,7 +238,8 @@ class Walk:
     def _has_ended(self, title: str) -> bool:
         is_at_application = self.page.url.startswith(self.world.application.url)
         # While a new address waits for its confirmation, `/me` asks for the code.
-        is_at_me = title == "My account" and self.has_read_email and self.page.locator("[name=code]").count() == 0
+        is_in_account = title == "My account" or (title == "Security" and not self.at_application)
+        is_at_me = is_in_account and self.has_read_email and self.page.locator("[name=code]").count() == 0
         if not is_at_application and not is_at_me:
             return False
         expect(is_at_application == self.at_application and title != "Wrong response", "the flow ends at the wrong place")
@@ -307,8 +308,6 @@ class Walk:
             page.fill("#field", self.address)
         elif title.startswith("Check your") and (not self.has_read_email or self.password == PASSWORD):
             return None
-        elif self.flow is Flow.ADDRESS and "email" in fields and not self.at_application:
-            return page.get_by_role("link", name="My account")
         expect(main.count() == 1, "a page without a way on")
         return main
 
