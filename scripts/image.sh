@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the container image: one static binary, nothing pulled. Needs Docker, the Rust toolchain, a C compiler, make and Python 3.11.
+# Builds the container image: one static binary, nothing pulled. Needs Docker, the Rust toolchain, a C compiler, make and Python 3.15.
 #
 #   scripts/image.sh [NAME]     builds the image NAME [conclave], tagged with the version and `latest`
 #   scripts/image.sh binary     only the binary, target/release/conclave

@@ -55,7 +55,7 @@ from_conda() {
 # use_conda COMMAND PACKAGE=VERSION: the same, unless the command exists.
 use_conda() { command -v "$1" > /dev/null || from_conda "$2"; }
 
-use_node() { node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2> /dev/null || from_conda nodejs=20; }
+use_node() { node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2> /dev/null || from_conda nodejs=26; }
 
 # install_npm_project DIRECTORY: sets $npm_project to a copy with its locked packages, so that suites can run side by side.
 install_npm_project() {

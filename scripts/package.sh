@@ -12,7 +12,7 @@
 #   COMPRESSION=1..9   the level of gzip [9]
 #   MAINTAINER=TEXT    of the Debian package, as `Name <email>`
 #
-# `deb` needs dpkg-deb, `image` Docker, `wheel` pip, `npm` Node 20, and `chart` Helm or micromamba.
+# `deb` needs dpkg-deb, `image` Docker, `wheel` pip, `npm` Node 26, and `chart` Helm or micromamba.
 set -euo pipefail
 case ${1:-} in -h | --help) sed -n '2,15s/^# \{0,1\}//p' "$0"; exit ;; esac
 source "$(dirname "$0")/lib.sh"

@@ -42,14 +42,14 @@ impl DiskWaits {
 
     /// How long the oldest pending operation has waited.
     pub(crate) fn longest(&self) -> Duration {
-        self.lock().pending.values().next().map(Instant::elapsed).unwrap_or_default()
+        self.lock().pending.values().next().map_or_default(Instant::elapsed)
     }
 
     /// Whether one operation, or several slow ones in a row, have taken [`STALLED`]. It ends with the next fast one.
     pub(crate) fn is_stalled(&self) -> bool {
         let waits = self.lock();
         let slow = waits.pending.values().next().filter(|begun| begun.elapsed() >= SLOW);
-        waits.slow_for + slow.map(|begun| waits.uncounted(*begun)).unwrap_or_default() >= STALLED
+        waits.slow_for + slow.map_or_default(|begun| waits.uncounted(*begun)) >= STALLED
     }
 
     fn lock(&self) -> MutexGuard<'_, Waits> {

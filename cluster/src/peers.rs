@@ -51,7 +51,7 @@ impl Observed {
 
     /// For how long this node has sent it heartbeats with this vote.
     pub(crate) fn addressed_for(&self, vote: VoteRecord) -> Duration {
-        self.addressed.filter(|(sent, _)| *sent == vote).map(|(_, at)| at.elapsed()).unwrap_or_default()
+        self.addressed.filter(|(sent, _)| *sent == vote).map_or_default(|(_, at)| at.elapsed())
     }
 
     pub(crate) fn has_responded_within(&self, time: Duration) -> bool {
@@ -59,7 +59,7 @@ impl Observed {
     }
 
     pub(crate) fn conditions(&self) -> Conditions {
-        self.vitals.as_ref().map(|vitals| vitals.conditions).unwrap_or_default()
+        self.vitals.as_ref().map_or_default(|vitals| vitals.conditions)
     }
 
     pub(crate) fn leader_priority(&self) -> u8 {

@@ -193,7 +193,7 @@ pub(crate) fn of(core: &Core, is_recovered: bool) -> Status {
         situation.as_ref().and_then(|situation| sets().map(|set| situation.tolerance(&set)).min());
     let leader = metrics.current_leader.map(|id| Leader {
         node: NodeId(id),
-        api_url: membership.get_node(&id).map(|member| member.api_url.clone()).unwrap_or_default(),
+        api_url: membership.get_node(&id).map_or_default(|member| member.api_url.clone()),
     });
     let fatal = core.fatal.borrow().clone();
     let refused = core.fence.own().borrow().clone();

@@ -40,7 +40,7 @@ DELETIONS = {
 class Run:
     """The measurements of one binary."""
 
-    def __init__(self, node: Any, figures: Figures, ours: "Run | None") -> None:
+    def __init__(self, node: Any, figures: Figures, ours: Run | None) -> None:
         """With `ours`, this is the earlier release."""
         self.node, self.figures, self.ours = node, figures, ours
         self.values: dict[str, float] = {}

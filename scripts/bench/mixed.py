@@ -50,7 +50,7 @@ class Load:
         self.errors: Counter[str] = Counter()
 
     @classmethod
-    def of_users(cls, cluster: Any, account: Any, names: list[str]) -> "Load":
+    def of_users(cls, cluster: Any, account: Any, names: list[str]) -> Load:
         logins = [{"login": name, "password": seed.PASSWORD} for name in names]
         return cls(cluster, f"{account.base}/sign-in", logins, account.root)
 

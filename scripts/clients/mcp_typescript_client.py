@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the tests in mcp_typescript/, which use both major versions of the MCP SDK for TypeScript.
 
-Needs Node 20, `npm ci` in that directory or in its copy NPM_PROJECT, and the Debian packages haproxy and openssl.
+Needs Node 26, `npm ci` in that directory or in its copy NPM_PROJECT, and the Debian packages haproxy and openssl.
 """
 
 import os

@@ -114,6 +114,10 @@ def add(owner: Owner) -> None:
     owner.press("Add a passkey")
     owner.page.get_by_role("heading", name="Security", exact=True).wait_for()
     expect("Laptop" in owner.page.inner_text("main"), "the passkey is not listed")
+    owner.press("Add a passkey")
+    owner.page.get_by_role("button", name="Add a passkey").click()
+    owner.page.get_by_text("This device already has a passkey").wait_for()
+    owner.open("factors")
 
 
 def sign_in(owner: Owner, device: Device, client: str) -> None:

@@ -4,8 +4,6 @@ Every object with fields has a name here: an inline one is named after its place
 handles only the cases of `Type`. A schema that does not fit is an error, so that no type silently becomes "any".
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 from collections.abc import Iterable

@@ -28,11 +28,7 @@ def emit(api: model.Api) -> dict[str, str]:
 def types_module(api: model.Api) -> str:
     head = f'''{NOTICE}"""The bodies of requests and responses. They are plain dictionaries, and times are RFC 3339 strings."""
 
-from __future__ import annotations
-
-from typing import Any, Literal, TypeAlias
-
-from typing_extensions import NotRequired, TypedDict
+from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 '''
     objects = [one for one in api.definitions.values() if isinstance(one, model.Object)]
     aliases = {name: one for name, one in api.definitions.items() if isinstance(one, model.Alias)}
@@ -69,12 +65,8 @@ def client_module(api: model.Api, *, is_async: bool) -> str:
         for is_pager in ([False, True] if operation.page_item or operation.search_result else [False])
     )
     typing = ", ".join(name for name in ("Any", "Literal", "cast") if re.search(rf"\b{name}[][(:]", methods))
-    return f'''{NOTICE}from __future__ import annotations
-
-from collections.abc import {prefix}Generator, {prefix}Iterator
-from typing import {typing}
-
-from typing_extensions import Unpack
+    return f'''{NOTICE}from collections.abc import {prefix}Generator, {prefix}Iterator
+from typing import {typing}, Unpack
 
 from . import types
 from .{module} import {prefix}BaseClient

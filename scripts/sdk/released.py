@@ -91,8 +91,7 @@ def emit_typescript_calls(methods: Iterable[Signature]) -> Iterator[str]:
 
 def emit_python_calls(methods: Iterable[Signature]) -> Iterator[str]:
     yield "from collections.abc import AsyncGenerator, AsyncIterator, Generator, Iterator"
-    yield "from typing import Any, Literal"
-    yield "from typing_extensions import Unpack"
+    yield "from typing import Any, Literal, Unpack"
     yield "from conclave_iam import AsyncClient, Client, Event, types"
     yield "from conclave_iam._call import CallOptions, ConditionalOptions, ReadOptions, Upload, WriteOptions"
     for number, method in enumerate(methods):

@@ -1,7 +1,5 @@
 """Reads the signatures and types of generated SDK files, and says where they break programs written for earlier ones."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterable, Iterator

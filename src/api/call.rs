@@ -303,7 +303,7 @@ impl Call {
     /// another request with the same key.
     fn said(&self) -> Vec<u8> {
         let mut said = Vec::with_capacity(self.body.len() + 64);
-        let condition = self.headers.get(IF_MATCH).map(HeaderValue::as_bytes).unwrap_or_default();
+        let condition = self.headers.get(IF_MATCH).map_or_default(HeaderValue::as_bytes);
         let named = self.parameters.iter().map(|(_, text)| text.as_bytes());
         // An empty query adds nothing, as in earlier releases: a retry may reach a node that runs another release.
         let query = self.query.as_deref().filter(|query| !query.is_empty()).map(str::as_bytes);

@@ -348,7 +348,7 @@ fn group_in_path(view: &View, caller: &Caller, call: &Call) -> Result<String, Re
         "" => None,
         text => super::native::resolve_group(view, caller.account(), text)?,
     };
-    Ok(id.map(|id| id.to_string()).unwrap_or_default())
+    Ok(id.map_or_default(|id| id.to_string()))
 }
 
 /// The name of the role and the ID of the group in the path; empty if it has none.

@@ -192,10 +192,10 @@ mod tests {
     /// Also when another node sent it: the end of an endless window would overflow the clock.
     #[test]
     fn what_is_no_rate_is_not_decoded() {
-        let written = |count: u32, per: Duration| postcard::to_stdvec(&(count, per)).unwrap();
+        let written = |count: u32, per: Duration| postcard::to_vec(&(count, per)).unwrap();
         let read = |bytes: Vec<u8>| postcard::from_bytes::<Rate>(&bytes).ok();
         let rate: Rate = "5/minute".parse().unwrap();
-        assert_eq!(postcard::to_stdvec(&rate).unwrap(), written(5, Duration::from_mins(1)));
+        assert_eq!(postcard::to_vec(&rate).unwrap(), written(5, Duration::from_mins(1)));
         assert_eq!(read(written(5, Duration::from_mins(1))), Some(rate));
         let bad = [
             (0, Rate::MAX_PER),

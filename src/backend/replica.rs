@@ -41,7 +41,7 @@ impl Machine for Rules {
         });
 
         // A reply that cannot be encoded stays empty. `decode_reply` returns `Damaged` for it, on every node alike.
-        let reply = postcard::to_extend(&outcome, vec![VERSION]).unwrap_or_default();
+        let reply = postcard::to_vec(&(VERSION, &outcome)).unwrap_or_default();
         Verdict { reply: reply.into(), keep: outcome.is_ok(), is_idempotent }
     }
 
@@ -138,12 +138,12 @@ pub(crate) fn encode_with_address(command: &Command, address: Option<IpAddr>) ->
     let mut bytes = Vec::with_capacity(USUAL_BYTES);
     let encoded = if let Some(address) = address {
         bytes.push(WITH_ADDRESS);
-        postcard::to_extend(&(command, address), bytes)
+        postcard::to_extend(&(command, address), &mut bytes)
     } else {
         bytes.push(VERSION);
-        postcard::to_extend(command, bytes)
+        postcard::to_extend(command, &mut bytes)
     };
-    encoded.map(Bytes::from).map_err(|_| Rejection::Damaged)
+    encoded.map(|()| bytes.into()).map_err(|_| Rejection::Damaged)
 }
 
 /// The number of actions in an encoded command. A short one counts as one, which saves decoding it.

@@ -112,7 +112,7 @@ pub fn start(config: &Config, runtime: &Handle) -> Telemetry {
 
 /// The state of the log output.
 pub fn log_output() -> LogOutput {
-    QUEUE.get().map(|queue| queue.read_output()).unwrap_or_default()
+    QUEUE.get().map_or_default(|queue| queue.read_output())
 }
 
 /// Waits until the queued log lines are written, for a second at most.
@@ -167,7 +167,7 @@ fn filter(log_level: &str) -> Result<EnvFilter, ParseError> {
 const REPEATING: [&str; 3] = ["openraft=error", "openraft::replication=off", "openraft::core::heartbeat=off"];
 
 fn log_panic(info: &PanicHookInfo<'_>) {
-    let place = info.location().map(ToString::to_string).unwrap_or_default();
+    let place = info.location().map_or_default(ToString::to_string);
     let thread = std::thread::current();
     let thread = thread.name().unwrap_or_default();
     let message = info.payload().downcast_ref::<&'static str>().copied().unwrap_or("(message withheld)");

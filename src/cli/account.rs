@@ -178,7 +178,7 @@ pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(),
             let body = Secret::new(body.to_string());
             let Created { account } =
                 operator::read(&operator::send(config, "POST", PATH, Some(body.expose())).await?)?;
-            let slug = account.slug.map(|slug| format!(" ({slug})")).unwrap_or_default();
+            let slug = account.slug.map_or_default(|slug| format!(" ({slug})"));
             say(&format!("account {}{slug}\nroot user: {email}", account.id));
             if !password_stdin {
                 say(&format!("password: {}\nThe password is shown only this once.", password.expose()));
@@ -204,7 +204,7 @@ pub(super) async fn run(config: &Config, command: &AccountCommand) -> Result<(),
             let body = Secret::new(body.to_string());
             let response = operator::send(config, "POST", &path, Some(body.expose())).await?;
             let Reopened { account, email } = operator::read(&response)?;
-            let root = email.map(|email| format!("; its root user is {email}")).unwrap_or_default();
+            let root = email.map_or_default(|email| format!("; its root user is {email}"));
             say(&format!("account {account} is open again{root}"));
         }
         AccountCommand::ResetFactors { account, .. } => {

@@ -64,7 +64,7 @@ fn index(mut lines: Lines<'_>, output: &Path, min_count: u64, is_plain: bool) ->
         let line = lines.line.as_slice();
         // Only the first line is checked, because later lines may be passwords that look like a hash.
         let is_foreign = is_first && (line.contains(&0) || is_counted_hash(line));
-        let read = if is_plain { Some(plain(line)).filter(|_| !is_foreign) } else { hashed(line) };
+        let read = if is_plain { (!is_foreign).then(|| plain(line)) } else { hashed(line) };
         let (prefix, count) =
             read.ok_or_else(|| format!("line {} of the list {}", lines.number, fault(line, is_plain)))?;
         if count >= min_count {

@@ -72,7 +72,7 @@ fn recover(config: &Config, args: &RecoverArgs) -> Result<(), Failure> {
     };
     let validity = config.nodes.certificate_lifetime;
     let (done, dropped) = node.recover(member, validity, SystemClock.now(), change)?;
-    let aside = done.aside.map(|aside| aside.display().to_string()).unwrap_or_default();
+    let aside = done.aside.map_or_default(|aside| aside.display().to_string());
     if args.json {
         let report = json!({
             "cluster": done.identity.cluster.to_string(), "node": done.identity.node.0,
@@ -141,7 +141,7 @@ fn confirm(config: &Config, known: &LastKnown, lost: Option<&Lacking>) -> Result
 /// The origin of the new cluster, for its audit log.
 fn origin_of(old: Identity, revision: u64, lost: Option<&Lacking>) -> String {
     let Identity { cluster, node } = old;
-    let lost = lost.map(|lost| format!(", without {}", in_words(lost))).unwrap_or_default();
+    let lost = lost.map_or_default(|lost| format!(", without {}", in_words(lost)));
     format!("node {node} of cluster {cluster} at revision {revision}{lost}")
 }
 

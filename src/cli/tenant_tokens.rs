@@ -90,7 +90,7 @@ struct ListedToken {
 
 impl ListedToken {
     fn describe_usage(&self) -> String {
-        let quota = self.max_accounts.map(|most| format!(" of {most}")).unwrap_or_default();
+        let quota = self.max_accounts.map_or_default(|most| format!(" of {most}"));
         format!("{}{quota}", self.accounts_created)
     }
 }

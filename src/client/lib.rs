@@ -123,7 +123,7 @@ impl Client {
     /// The URL of the node that the next call begins with. After a successful call, that is the node which responded.
     #[must_use]
     pub fn current_node(&self) -> &str {
-        self.bases.get(self.nodes.current()).map(String::as_str).unwrap_or_default()
+        self.bases.get(self.nodes.current()).map_or_default(String::as_str)
     }
 
     /// The URLs of all nodes.
@@ -140,7 +140,7 @@ impl Client {
     async fn ask(&self, request: Outgoing, repeat: Repeat, deadline: Instant) -> Result<Raw, Error> {
         let limits = Limits { deadline, attempt: self.attempt };
         let attempt = |node: usize, limit: Duration| {
-            let base = self.bases.get(node).map(String::as_str).unwrap_or_default();
+            let base = self.bases.get(node).map_or_default(String::as_str);
             request.send(&self.pools, base, limit)
         };
         failover::ask(&self.nodes, limits, repeat, attempt).await
@@ -156,7 +156,7 @@ impl Client {
         let opened = Mutex::new(None);
         let (request, going) = (&request, &opened);
         let attempt = |node: usize, limit: Duration| {
-            let base = self.bases.get(node).map(String::as_str).unwrap_or_default();
+            let base = self.bases.get(node).map_or_default(String::as_str);
             async move {
                 let (raw, response) = request.open(&self.pools, base, limit).await?;
                 *going.lock().unwrap_or_else(PoisonError::into_inner) = response;

@@ -35,7 +35,7 @@ pub(super) struct AlertEntry {
     last: Moment,
     /// The query of the audit log that shows its attempts.
     evidence: String,
-    /// The source of the last attempt, unless it is blocked.
+    /// The source of the last attempt, unless it is blocked or the reader's own.
     address: Option<String>,
 }
 
@@ -105,9 +105,10 @@ impl AlertEntry {
         let (name, value) = filter.unwrap_or_else(|| ("action", FAILED_SIGN_INS.to_owned()));
         let since = reply::time(alert.first_at);
         let evidence = encode(&[(name, value.as_str()), ("since", since.as_str())]);
-        let is_blocked =
-            block::find(page.view, page.account, block::parse_address(address)?, page.now())?.is_some();
-        let address = (!is_blocked).then(|| address.clone());
+        let source = block::parse_address(address)?;
+        let is_blocked = block::find(page.view, page.account, source, page.now())?.is_some();
+        let is_own = page.call.address().is_some_and(|own| block::covers(source, own));
+        let address = (!is_blocked && !is_own).then(|| address.clone());
         Ok(Self {
             id: alert.id,
             title,

@@ -169,7 +169,7 @@ impl Kind {
     ];
 
     fn named(name: &str) -> Self {
-        Self::ALL.into_iter().find(|(_, known)| *known == name).map(|(kind, _)| kind).unwrap_or_default()
+        Self::ALL.into_iter().find(|(_, known)| *known == name).map_or_default(|(kind, _)| kind)
     }
 }
 

@@ -224,7 +224,7 @@ pub(super) fn list_on(facts: Facts<'_>, targets: &[Target], limit: usize) -> Res
 
 fn summary(page: &Page<'_>, name: &RoleName) -> Result<String, Problem> {
     let found = role::find(page.view, page.account, name)?;
-    let permissions = found.map(|row| row.value.permissions).unwrap_or_default();
+    let permissions = found.map_or_default(|row| row.value.permissions);
     let named: Vec<&str> = permissions.iter().take(NAMED).map(Permission::as_str).collect();
     Ok(match permissions.len() - named.len() {
         0 if named.is_empty() => "No permissions".to_owned(),

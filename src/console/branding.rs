@@ -154,7 +154,7 @@ pub(super) fn show(page: &Page<'_>, rows: &View, rejected: Option<&Rejected>) ->
 /// The colors of the hosted pages, for the preview alone. The content policy allows no inline styles.
 async fn preview_style(page: &Page<'_>) -> Answer {
     let color = Known::of(page.view, page.account)?.openid.brand.and_then(|brand| brand.color);
-    let rules = color.map(style_of).unwrap_or_default().replace(":root", ".mockup");
+    let rules = color.map_or_default(style_of).replace(":root", ".mockup");
     Ok(crate::http::response(StatusCode::OK, "text/css; charset=utf-8", bytes::Bytes::from(rules)))
 }
 

@@ -445,7 +445,7 @@ impl Progress {
         let next = (!is_over).then(|| {
             let mut fields = fields_of(&run.whom, filters);
             let since = ("since", command.since.to_string());
-            fields.extend(Some(since).filter(|_| command.of.is_none()));
+            fields.extend(command.of.is_none().then_some(since));
             fields.extend(run.may_undo.then(|| ("may_undo", "true".to_owned())));
             fields.push(("do", command.what.clone()));
             fields.extend(command.with.clone().map(|role| ("with", role)));
@@ -482,7 +482,7 @@ fn refused_user(page: &Page<'_>, text: &str) -> Option<Result<(UserId, String, S
     let (id, why) = text.split_once(' ')?;
     let id: UserId = id.parse().ok()?;
     let found = user::find(page.view, page.account, id).map_err(Problem::from);
-    let name = found.map(|row| row.map(|row| called(&row.value)).unwrap_or_default());
+    let name = found.map(|row| row.map_or_default(|row| called(&row.value)));
     Some(name.map(|name| (id, name, why.to_owned())))
 }
 

@@ -232,7 +232,7 @@ fn same_by_api(who: Option<Principal>, requested: Option<&Permission>) -> String
 
 /// The end of a sentence that names the resource, if there is one.
 fn on_resource(on: Option<&Target>) -> String {
-    on.map(|on| format!(" on {}", quoted(on.as_str()))).unwrap_or_default()
+    on.map_or_default(|on| format!(" on {}", quoted(on.as_str())))
 }
 
 #[cfg(test)]

@@ -85,12 +85,12 @@ impl EndField {
     /// The field for a date that is stored. It keeps what the user has typed instead.
     pub(super) fn replacing(self, page: &Page<'_>, stored: Option<Timestamp>) -> Self {
         let date = stored.map(|time| page.app.date_of(page.view, time));
-        let shown = date.map(|date| Date::new(date).typed()).unwrap_or_default();
+        let shown = date.map_or_default(|date| Date::new(date).typed());
         if self.is_changed() {
             return Self { shown, ..self };
         }
 
-        let text = date.map(|date| Date::local(date, 0)).unwrap_or_default();
+        let text = date.map_or_default(|date| Date::local(date, 0));
         Self { text, shown, offset: None, ..self }
     }
 

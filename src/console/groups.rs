@@ -178,7 +178,7 @@ async fn list(page: &Page<'_>) -> Answer {
         Ok(GroupRow {
             id,
             name: name.to_string(),
-            description: description.map(String::from).unwrap_or_default(),
+            description: description.map_or_default(String::from),
             groups: nested::children_of(rows, account, id)?.len(),
         })
     })?;

@@ -140,7 +140,7 @@ impl Leaver {
             id: report.user,
             name: name_of(details),
             is_deleted: report.status == UserStatus::Deleted,
-            application: open.first().map(|item| item.name.clone()).unwrap_or_default(),
+            application: open.first().map_or_default(|item| item.name.clone()),
             others: open.len().saturating_sub(1),
             has_failed,
             is_complete: report.is_complete(),

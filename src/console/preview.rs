@@ -141,7 +141,7 @@ impl AccessPreview {
             changes_access: preview.changes_access(),
             hidden,
             notes: Vec::new(),
-            losing_credentials: revoked.map(|one| one.lost.first.clone()).unwrap_or_default(),
+            losing_credentials: revoked.map_or_default(|one| one.lost.first.clone()),
             losing_clients: Vec::new(),
         })
     }

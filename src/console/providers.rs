@@ -256,7 +256,7 @@ fn rules(provider: &Provider, is_hidden: bool, enforcement: &Enforcement) -> Vec
     let mut rules = vec![
         ("Domains", listed(&provider.domains, "Any")),
         ("JIT provisioning", either(provider.creates_users, "The first sign-in creates a user", "Off")),
-        ("Linking", link.map(|(_, label)| (*label).to_owned()).unwrap_or_default()),
+        ("Linking", link.map_or_default(|(_, label)| (*label).to_owned())),
         ("Names", either(provider.updates_profile, "Updated at each sign-in", "Not updated")),
         ("MFA", either(provider.trusts_mfa, "The provider's MFA counts", "Verified here")),
         ("Enforce SSO", either(provider.is_exclusive, bound, "No")),

@@ -105,7 +105,7 @@ impl RoleRow {
     fn new(permit: &Permit<ReadRoles>, role: &Role) -> Result<Self, Problem> {
         Ok(Self {
             name: role.name.clone(),
-            description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
+            description: role.description.as_ref().map_or_default(ToString::to_string),
             permissions: role.permissions.iter().take(SHOWN).cloned().collect(),
             more: role.permissions.len().saturating_sub(SHOWN),
             groups: binding::groups_with(permit.rows(), permit.account(), &role.name)?.len(),

@@ -266,7 +266,7 @@ fn of_group(account: AccountId, group: &Group) -> Hit {
     Hit {
         kind: "Group",
         name: group.name.to_string(),
-        about: group.description.as_ref().map(ToString::to_string).unwrap_or_default(),
+        about: group.description.as_ref().map_or_default(ToString::to_string),
         to: format!("/console/{account}/groups/{}", group.id),
     }
 }
@@ -301,7 +301,7 @@ fn by_name(page: &Page<'_>, text: &str) -> Result<Vec<Hit>, Problem> {
         hits.extend(found.into_iter().map(|role| Hit {
             kind: "Role",
             name: role.name.to_string(),
-            about: role.description.map(String::from).unwrap_or_default(),
+            about: role.description.map_or_default(String::from),
             to: format!("/console/{account}/roles/{}", role.name),
         }));
     }

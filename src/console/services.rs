@@ -142,7 +142,7 @@ impl KeyRow {
         };
         Self {
             id: key.id,
-            label: key.label.map(String::from).unwrap_or_default(),
+            label: key.label.map_or_default(String::from),
             created: Moment::new(key.created_at, now),
             ends: Moment::new(ends, now),
             state,

@@ -98,7 +98,7 @@ async fn statistics(page: &Page<'_>) -> Answer {
         charts.extend(Chart::shares("Passkey share of sign-ins".to_owned(), &passkeys, &labels));
     }
     let row = |(label, counts): (&String, &Counts)| {
-        let passkeys = passkey_share(counts).map(|share| format!("{share}%")).unwrap_or_default();
+        let passkeys = passkey_share(counts).map_or_default(|share| format!("{share}%"));
         let numbers = totals(counts).map(grouped).into_iter().chain([passkeys]).collect();
         (totals(counts) != [0; 4]).then(|| Row { when: label.clone(), numbers })
     };
@@ -158,7 +158,7 @@ fn context(statistics: &Statistics, period: Choice, labels: &[String]) -> String
 
 /// The audit log with the failed sign-ins that the statistics count. The path follows `/console/{account}/`.
 pub(super) fn failed_sign_ins(statistics: &Statistics) -> String {
-    let since = statistics.parts.first().map(|(start, _)| reply::time(*start)).unwrap_or_default();
+    let since = statistics.parts.first().map_or_default(|(start, _)| reply::time(*start));
     format!("audit?{}", encode(&[("action", FAILED_SIGN_INS), ("since", &since)]))
 }
 

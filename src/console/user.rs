@@ -204,7 +204,7 @@ enum Tab {
 impl InvalidInput {
     /// The rejected value if it belongs to this field, or else an empty one.
     fn at(field: &str, invalid: &mut Option<Self>) -> FieldInput {
-        invalid.take_if(|invalid| invalid.field == field).map(|invalid| invalid.input).unwrap_or_default()
+        invalid.take_if(|invalid| invalid.field == field).map_or_default(|invalid| invalid.input)
     }
 }
 

@@ -50,7 +50,7 @@ fn checked<T: DeserializeOwned>(body: &[u8], limit_bytes: usize) -> Result<Tree,
 /// `of_object` is the problem that `{}` would have, which names a required field.
 fn empty(of_object: Option<Problem>) -> Problem {
     let missing = of_object.filter(|problem| problem.detail().contains("is missing"));
-    let missing = missing.map(|problem| format!(" {}", problem.detail())).unwrap_or_default();
+    let missing = missing.map_or_default(|problem| format!(" {}", problem.detail()));
     Problem::bad_request(
         "invalid_json",
         format!("The body is empty, but this request requires JSON.{missing}"),

@@ -149,7 +149,7 @@ impl Writer<'_> {
 
     pub(crate) fn number(&mut self, tag: u8, number: u32) {
         // One bit more than the number has, for the sign.
-        let length = (u32::BITS - number.leading_zeros()) as usize / 8 + 1;
+        let length = number.bit_width() as usize / 8 + 1;
         let digits = u64::from(number).to_be_bytes();
         self.bytes(tag, digits.split_at(digits.len() - length).1);
     }

@@ -99,7 +99,7 @@ impl Entry {
 
 fn read_entries(page: &'static str) -> Vec<Entry> {
     let sections = split_sections(&read_page(page).unwrap_or_default());
-    let page_title = sections.first().map(|first| first.heading.clone()).unwrap_or_default();
+    let page_title = sections.first().map_or_default(|first| first.heading.clone());
 
     let create_entry = |section: Section| {
         let title = if section.heading == page_title {

@@ -123,7 +123,7 @@ impl Incoming {
                     ));
                 }
             };
-        let relay_state = parameters.get("RelayState")?.map(form_decode).unwrap_or_default();
+        let relay_state = parameters.get("RelayState")?.map_or_default(form_decode);
         if relay_state.len() > MAX_RELAY_STATE_BYTES {
             let error = Error::new(Rule::Limit, "The RelayState is too long.");
             let error = error.expected(format!("at most {MAX_RELAY_STATE_BYTES} bytes"));

@@ -151,7 +151,7 @@ impl Expression {
                 object.get(attribute.name).is_some_and(|value| compare(attribute, value, *operator, operand))
             }
             Self::Any(attribute, inner) => {
-                let values = object.get(attribute.name).map(value::items).unwrap_or_default();
+                let values = object.get(attribute.name).map_or_default(value::items);
                 values.iter().filter_map(Value::as_object).any(|value| inner.matches(value))
             }
             Self::Not(inner) => !inner.matches(object),

@@ -31,7 +31,7 @@ pub fn member_changes(method: Method, body: &[u8]) -> Vec<MemberChange> {
     match method {
         Method::Put => {
             let ids = sent(ResourceType::Group, body, name).and_then(|(_, sent)| members::ids(&sent).ok());
-            ids.map(|ids| vec![MemberChange::Clear, MemberChange::Add(ids)]).unwrap_or_default()
+            ids.map_or_default(|ids| vec![MemberChange::Clear, MemberChange::Add(ids)])
         }
         Method::Patch => Patch::parse_only(ResourceType::Group, body, name).members().to_vec(),
     }

@@ -39,7 +39,7 @@ pub fn insert(resource: &mut Object, attributes: Object) {
 
 /// The attributes in a resource.
 pub fn of(resource: &Object) -> Object {
-    value::member(resource, URN).and_then(Value::as_object).map(read).unwrap_or_default()
+    value::member(resource, URN).and_then(Value::as_object).map_or_default(read)
 }
 
 impl PosixEdit {
@@ -101,7 +101,7 @@ impl PosixEdit {
             return self.value.clone().filter(|_| self.op != Op::Remove);
         };
 
-        let sent = self.value.as_ref().and_then(Value::as_array).map(Vec::as_slice).unwrap_or_default();
+        let sent = self.value.as_ref().and_then(Value::as_array).map_or_default(Vec::as_slice);
         keys.retain(|key| !sent.contains(key));
         if self.op == Op::Add {
             keys.extend_from_slice(sent);

@@ -83,7 +83,7 @@ impl Alone {
     }
 
     async fn ask(&self, method: &str, path: &str, token: &str, body: Option<Value>) -> Answer {
-        let body = body.map(|body| body.to_string()).unwrap_or_default();
+        let body = body.map_or_default(|body| body.to_string());
         let bearer =
             if token.is_empty() { String::new() } else { format!("authorization: Bearer {token}\r\n") };
         // With HTTP/1.0, a streamed body is not chunked.

@@ -45,7 +45,7 @@ struct Told {
 impl Feed {
     /// Connects as a browser does that had the event `last`.
     async fn open(node: SocketAddr, path: &str, token: &str, last: Option<&str>) -> Self {
-        let last = last.map(|id| format!("last-event-id: {id}\r\n")).unwrap_or_default();
+        let last = last.map_or_default(|id| format!("last-event-id: {id}\r\n"));
         Self::open_with(node, path, &format!("authorization: Bearer {token}\r\n{last}")).await
     }
 

@@ -53,8 +53,7 @@ fn page(recipe: &Recipe) -> String {
     let (enter, example) = recipe
         .example_url
         .as_ref()
-        .map(|url| (", and enter its URL", format!(" and the URL `{url}`")))
-        .unwrap_or_default();
+        .map_or_default(|url| (", and enter its URL", format!(" and the URL `{url}`")));
     let mut parts = vec![
         format!("<!-- Generated from src/api/recipes/{}.toml. -->\n# {label}", recipe.name),
         format!("SSO for {label} with {protocol}. {}", recipe.status()),

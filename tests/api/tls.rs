@@ -190,7 +190,7 @@ fn unusable_files_are_named() {
         (path("tls.key"), path("tls.key"), "no certificate in it, but a private key"),
         (path("damaged.pem"), path("tls.key"), "certificate 1 in it is damaged"),
     ] {
-        let error = Tls::open(&certificate, &key).err().map(|error| error.to_string()).unwrap_or_default();
+        let error = Tls::open(&certificate, &key).err().map_or_default(|error| error.to_string());
         assert!(error.contains(says), "{says}: {error}");
     }
 }

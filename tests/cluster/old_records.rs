@@ -190,7 +190,7 @@ async fn records_are_found_in_files_as_they_were_in_rows_and_lost_files_come_bac
         let bytes = one.get(name).unwrap();
         assert!(two.get(name).unwrap() == bytes && three.get(name).unwrap() == bytes, "{name}");
     }
-    assert!(all(&own, &account, 2, "", None).await == whole);
+    assert_eq!(all(&own, &account, 2, "", None).await, whole);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

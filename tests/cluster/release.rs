@@ -161,7 +161,7 @@ async fn tokens_are_accepted_with_and_without_the_line_ending_of_the_secret() {
     let account = Account::open(&own).await;
     let (message, _) = account.token.rsplit_once('.').unwrap();
     let signed = |ending: &str| {
-        let key = EncodingKey::from_secret(format!("{SECRET}{ending}").as_bytes());
+        let key = EncodingKey::from_secret(format!("{SECRET}{ending}").as_bytes()).unwrap();
         format!(
             "{message}.{}",
             jsonwebtoken::crypto::sign(message.as_bytes(), &key, Algorithm::HS256).unwrap()

@@ -21,7 +21,7 @@ async fn an_alert_needs_attention_leads_to_its_events_and_is_dismissed() {
 
     assert!(!ben.get("/alerts").await.says("12 users").text.contains("name=\"dismiss\""));
     assert_eq!(ben.post("/alerts", &[("dismiss", &id)]).await.status, 403);
-    ada.get("/alerts").await.says("Block 127.0.0.1");
+    assert!(!ada.get("/alerts").await.text.contains("Block 127.0.0.1"), "it is her own address");
     let attacker = [("address", "203.0.113.7")];
     assert_eq!(ben.post("/alerts/block", &attacker).await.status, 403);
     ada.post("/alerts/block", &attacker).await.says("Blocked IP addresses");

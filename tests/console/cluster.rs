@@ -33,7 +33,7 @@ pub(super) async fn admin(client: &Client, operator: &str) -> Account {
 pub(super) async fn enter(client: &Client, account: &Account, phone: Option<&Phone>) -> (Visitor, Page) {
     let mut visitor = Visitor { browser: Browser::new(client), account: account.id.clone() };
     let mut page = visitor.send("GET", HOME, &[]).await;
-    let code = phone.map(|phone| phone.code(1)).unwrap_or_default();
+    let code = phone.map_or_default(|phone| phone.code(1));
     let first = [("login", account.email.as_str()), ("password", PASSWORD)];
     let steps: [(&str, &[(&str, &str)]); 2] = [("sign-in", &first), ("factor", &[("code", code.as_str())])];
     for (step, typed) in steps.into_iter().take(1 + usize::from(phone.is_some())) {

@@ -16,7 +16,7 @@ fn stored_hash(cluster: &Own, account: &Account, login: &str) -> String {
     let (view, account) = (cluster.nodes[0].cluster().view(), AccountId::parse(&account.id).unwrap());
     let user = user::find_by_login(&view, account, login).unwrap().unwrap();
     let password = user::find_password(&view, account, user).unwrap();
-    password.map(|row| row.value.hash.phc().to_owned()).unwrap_or_default()
+    password.map_or_default(|row| row.value.hash.phc().to_owned())
 }
 
 fn text(reply: &Reply) -> String {

@@ -15,7 +15,7 @@ import ssl
 import threading
 import time
 from collections.abc import Callable
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 from nodes import HOST, Failure
 
@@ -23,10 +23,8 @@ from nodes import HOST, Failure
 BASE = "https://id.example.com"
 LINK = r"[?&]t=([\w.~-]+)"
 
-T = TypeVar("T")
 
-
-def wait_for(what: str, find: Callable[[], T | None], seconds: int = 60) -> T:
+def wait_for[T](what: str, find: Callable[[], T | None], seconds: int = 60) -> T:
     end = time.monotonic() + seconds
     while (found := find()) is None:
         if time.monotonic() > end:

@@ -121,7 +121,7 @@ test_git() { use_python_sdk "git+file://${here// /%20}#subdirectory=src/sdk/pyth
 test_npm() {
   use_node
   echo '{}' > package.json
-  npm install --no-audit --no-fund --loglevel error "$packages"/conclave-iam-*.tgz jose@6.3.1 > /dev/null
+  npm install --no-audit --no-fund --loglevel error "$packages"/conclave-iam-*.tgz jose@6.3.3 > /dev/null
   start_node_for_sdk
   node --input-type=module << 'END'
 import assert from "node:assert/strict";
@@ -162,7 +162,7 @@ start_api_server() {
 # install_chart IMAGE: with an empty one, the pods run $BIN.
 install_chart() {
   use_helm
-  pip_install PyYAML==6.0.3
+  pip_install PyYAML==6.0.5
   start_api_server
   CHART=$(echo "$packages"/conclave-[0-9]*.tgz) IMAGE=$1 venv/bin/python -m unittest discover -v -s "$here/tests/packages"
 }

@@ -349,7 +349,7 @@ fn expand(head: &str, tree: &str, found: &mut Vec<String>) {
     let tree = tree.trim();
     let Some((before, group)) = tree.split_once('{') else {
         let name = tree.split(" as ").next().unwrap_or_default().trim();
-        found.extend(Some(format!("{head}{name}")).filter(|_| !name.is_empty()));
+        found.extend((!name.is_empty()).then(|| format!("{head}{name}")));
         return;
     };
     let head = format!("{head}{}", before.trim());

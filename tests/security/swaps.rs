@@ -180,7 +180,7 @@ impl Swapped {
 
     /// All that it says.
     fn text(&self) -> String {
-        let body = self.sample.body.as_ref().map(Value::to_string).unwrap_or_default();
+        let body = self.sample.body.as_ref().map_or_default(Value::to_string);
         format!("{} {} {body} {:?}", self.sample.method, self.sample.path, self.headers)
     }
 }

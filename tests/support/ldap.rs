@@ -80,7 +80,7 @@ impl Connection {
             let Message { id, operation, controls } = self.receive().await.unwrap();
             assert_eq!(id, self.id, "{operation:?}");
             if let Response::SearchDone(result) = operation {
-                let cookie = Page::find(&controls).unwrap().map(|page| page.cookie).unwrap_or_default();
+                let cookie = Page::find(&controls).unwrap().map_or_default(|page| page.cookie);
                 return Found { entries, result, cookie };
             }
             let Response::Entry(entry) = operation else { panic!("{operation:?}") };

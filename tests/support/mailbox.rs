@@ -38,7 +38,7 @@ impl Mailbox {
         let mailbox = Self { address: listener.local_addr().unwrap(), state: Arc::default() };
         let own = mailbox.clone();
         tokio::spawn(async move {
-            for connection in 1.. {
+            for connection in 1..=usize::MAX {
                 let (stream, _) = listener.accept().await.unwrap();
                 tokio::spawn(own.clone().talk(connection, stream));
             }

@@ -41,7 +41,7 @@ pub(super) struct Beginning {
 
 /// The bytes up to the wrapped key.
 pub(crate) fn encode_header(header: &Header, version: u8) -> Option<Vec<u8>> {
-    let fields = postcard::to_stdvec(header).ok()?;
+    let fields = postcard::to_vec(header).ok()?;
     let length = u32::try_from(fields.len()).ok().filter(|length| *length <= MAX_HEADER_BYTES)?;
     let mut bytes = MAGIC.to_vec();
     bytes.push(version);

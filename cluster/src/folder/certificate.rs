@@ -73,7 +73,7 @@ pub(super) fn write(folder: &Path, vault: &Vault, certificate: &NodeCertificate)
     let unwritable = |reason: String| {
         FolderError::File(FileError { path: folder.to_owned(), source: std::io::Error::other(reason) })
     };
-    let plain = postcard::to_stdvec(&record).map_err(|error| unwritable(error.to_string()))?;
+    let plain = postcard::to_vec(&record).map_err(|error| unwritable(error.to_string()))?;
     let plain = Zeroizing::new(plain);
     let sealed = data_key(folder, vault)?.seal(ASSOCIATED_DATA, &plain);
     let sealed = sealed.map_err(|error| unwritable(error.to_string()))?;

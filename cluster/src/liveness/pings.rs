@@ -97,7 +97,7 @@ fn send_ping(
     channel: Channel,
 ) -> BoxFuture<'static, Result<Bytes, TransportError>> {
     let request = convert::encode(&Request::Ping).unwrap_or_default();
-    let addr = core.member_of(node).map(|member| member.peer_addr).unwrap_or_default();
+    let addr = core.member_of(node).map_or_default(|member| member.peer_addr);
     core.transport.call(core.addresses.peer(node, &addr), channel, request, PING_TIMEOUT)
 }
 

@@ -112,7 +112,7 @@ pub(crate) async fn write_greeting<T: Serialize>(
     to: &mut (impl AsyncWrite + Unpin),
     greeting: &T,
 ) -> io::Result<()> {
-    let record = postcard::to_stdvec(greeting).map_err(io::Error::other)?;
+    let record = postcard::to_vec(greeting).map_err(io::Error::other)?;
     let length = u16::try_from(record.len()).map_err(io::Error::other)?;
     let mut bytes = vec![WIRE_VERSION];
     bytes.extend_from_slice(&length.to_be_bytes());

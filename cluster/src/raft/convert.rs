@@ -104,7 +104,8 @@ fn to_membership(record: MembershipRecord) -> io::Result<Membership> {
 pub(crate) fn encode<T: Serialize>(record: &T) -> io::Result<Bytes> {
     let mut bytes = Vec::with_capacity(USUAL_BYTES);
     bytes.push(VERSION);
-    postcard::to_extend(record, bytes).map(Bytes::from).map_err(|error| invalid(&error.to_string()))
+    postcard::to_extend(record, &mut bytes).map_err(|error| invalid(&error.to_string()))?;
+    Ok(bytes.into())
 }
 
 pub(crate) fn decode<'de, T: Deserialize<'de>>(bytes: &'de [u8]) -> io::Result<T> {

@@ -110,11 +110,11 @@ fn merge_range(newest: Run, mut changes: Changes) -> Run {
 }
 
 fn first_key(leaf: &Leaf) -> &[u8] {
-    leaf.get(0).map(RowRef::key).unwrap_or_default()
+    leaf.get(0).map_or_default(RowRef::key)
 }
 
 fn last_key(leaf: &Leaf) -> &[u8] {
-    leaf.get(leaf.len().saturating_sub(1)).map(RowRef::key).unwrap_or_default()
+    leaf.get(leaf.len().saturating_sub(1)).map_or_default(RowRef::key)
 }
 
 /// The newest pair of each key in several runs, by key.

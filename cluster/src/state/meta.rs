@@ -53,7 +53,8 @@ impl Meta {
 
     /// Encodes version, fields, and a hash over both, so that damage is noticed.
     pub(crate) fn encode(&self) -> Option<Vec<u8>> {
-        let mut bytes = postcard::to_extend(self, vec![Self::VERSION]).ok()?;
+        let mut bytes = vec![Self::VERSION];
+        postcard::to_extend(self, &mut bytes).ok()?;
         let seal = seal(&bytes).to_le_bytes();
         bytes.extend_from_slice(&seal);
         Some(bytes)

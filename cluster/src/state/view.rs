@@ -85,7 +85,6 @@ impl View {
     }
 
     /// The rows whose keys start with `prefix` and are higher than `after` (a whole key, not a suffix), in key order.
-    #[must_use]
     pub fn scan<'v>(
         &'v self,
         prefix: &[u8],

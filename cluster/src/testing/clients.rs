@@ -220,7 +220,7 @@ impl Client {
             if *bug == Bug::RetryWithoutKey {
                 proposal.request = request(number, attempt);
             }
-            let bytes = Bytes::from(postcard::to_stdvec(&proposal).unwrap());
+            let bytes = Bytes::from(postcard::to_vec(&proposal).unwrap());
             let deadline = Instant::now() + random.millis(50, 2000) * world.pace();
             if let Ok(called) = random.pick(&running).call_leader(|| bytes.clone(), deadline).await {
                 return history.note(number, command, &postcard::from_bytes(&called.answer).unwrap());

@@ -165,7 +165,7 @@ impl CallHandler for Proposer {
             if !skips_wait && cluster.settle(&cluster.view(), deadline).await.is_err() {
                 return Err(Unavailable::Timeout { outcome_unknown: true });
             }
-            Ok(postcard::to_stdvec(&applied[0]).unwrap().into())
+            Ok(postcard::to_vec(&applied[0]).unwrap().into())
         })
     }
 }

@@ -51,7 +51,7 @@ pub(super) async fn put(node: &Cluster, bytes: usize) -> Result<(), Unavailable>
     let number = NEXT.fetch_add(1, Ordering::Relaxed);
     let command = Bytes::from(format!("put row-{number} {}", "x".repeat(bytes)));
     let proposal = Proposal { request: RequestId(u128::from(number).to_be_bytes()), fingerprint: 1, command };
-    let request = Bytes::from(postcard::to_stdvec(&proposal).unwrap());
+    let request = Bytes::from(postcard::to_vec(&proposal).unwrap());
     node.call_leader(|| request.clone(), soon()).await.map(drop)
 }
 

@@ -128,7 +128,7 @@ impl Nodes {
     /// Proposes through node `id`, as the layers above do.
     pub(crate) async fn write(&self, id: u64, command: &str) -> Applied {
         let number = self.ids.fetch_add(1, Ordering::Relaxed);
-        let request = Bytes::from(postcard::to_stdvec(&proposal(number, command)).unwrap());
+        let request = Bytes::from(postcard::to_vec(&proposal(number, command)).unwrap());
         let answer = self.node(id).call_leader(|| request.clone(), soon()).await.unwrap().answer;
         postcard::from_bytes(&answer).unwrap()
     }
@@ -165,7 +165,7 @@ impl CallHandler for Proposer {
                 return Ok(request);
             };
             let applied = cluster.propose(vec![proposal], soon()).await?;
-            Ok(postcard::to_stdvec(&applied[0]).unwrap().into())
+            Ok(postcard::to_vec(&applied[0]).unwrap().into())
         })
     }
 }

@@ -61,7 +61,7 @@ impl Pager {
 
     /// A page with `count` results. The next one begins after the position `next`.
     pub(super) fn write(&self, count: usize, next: Option<&str>) -> Page {
-        Page { next_token: next.map(|position| self.encode(position)).unwrap_or_default(), count }
+        Page { next_token: next.map_or_default(|position| self.encode(position)), count }
     }
 
     fn encode(&self, position: &str) -> String {

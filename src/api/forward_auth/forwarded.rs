@@ -47,7 +47,7 @@ impl Forwarded {
                 required(headers, "X-Forwarded-Uri")?,
             ),
             (Some("envoy"), Some(rest)) => {
-                let query = query.map(|query| format!("?{query}")).unwrap_or_default();
+                let query = query.map_or_default(|query| format!("?{query}"));
                 (
                     method.to_string(),
                     required(headers, "Host")?,

@@ -278,7 +278,7 @@ fn fields(event: Event) -> (&'static str, Option<Position>, Option<String>) {
 
 fn server_sent(event: Event) -> String {
     let (name, id, data) = fields(event);
-    let id = id.map(|id| format!("id: {id}\n")).unwrap_or_default();
+    let id = id.map_or_default(|id| format!("id: {id}\n"));
     match data {
         // Without data, browsers report no event, but they resume after this id.
         None => format!("retry: 2000\n{id}\n"),

@@ -185,7 +185,7 @@ pub fn report_csv(rows: &dyn Read, account: AccountId, import: &Import) -> Resul
     text += &spreadsheet::line(["file", "line", "code", "login", "skipped", "detail", "row"]);
     for (_, line, row) in report::page(rows, account, import.id, None, usize::MAX)? {
         let LineView { file, line, row, code, login, detail, skipped } = LineView::new(import, line, row);
-        let row = row.map(|row| row.to_string()).unwrap_or_default();
+        let row = row.map_or_default(|row| row.to_string());
         text += &spreadsheet::line(
             [&file, &line.to_string(), &code, &login, &skipped.to_string(), &detail, &row]
                 .map(String::as_str),

@@ -95,7 +95,7 @@ async fn list(_: Operator, api: &Api, call: &Call) -> Result<Shown<Operators>, P
         let found = user::find(&rows, AccountId::DEFAULT, id)?;
         let has_email = found.as_ref().is_some_and(|row| row.value.email.is_some());
         let credentials_revoked = operator::has_lost_credentials(&rows, id)?;
-        let login = found.map(|row| row.value.login()).unwrap_or_default();
+        let login = found.map_or_default(|row| row.value.login());
         operators.push(OperatorView {
             id: UuidText::new(id),
             login,

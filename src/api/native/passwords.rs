@@ -165,7 +165,7 @@ async fn judge(signed: Signed, api: &Api, body: Json<'_, Question>) -> Result<Sh
 fn own_names(view: &View, caller: &Caller) -> Result<Vec<String>, Problem> {
     let Principal::User(id) = caller.principal() else { return Ok(vec![caller.name().to_owned()]) };
     let found = user::find(view, caller.account(), id)?;
-    Ok(found.map(|row| names_of(&row.value).into_iter().map(str::to_owned).collect()).unwrap_or_default())
+    Ok(found.map_or_default(|row| names_of(&row.value).into_iter().map(str::to_owned).collect()))
 }
 
 /// The password policy for new passwords.

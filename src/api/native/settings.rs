@@ -568,7 +568,7 @@ fn check_demand(rows: &dyn Read, account: AccountId, roles: &[RoleName]) -> Resu
         return Err(Problem::conflict("openid_not_configured", how));
     }
     // A deleted role stays in the rule, and may be sent back.
-    let stored = sign_in::of(rows, account)?.demand.map(|demand| demand.roles).unwrap_or_default();
+    let stored = sign_in::of(rows, account)?.demand.map_or_default(|demand| demand.roles);
     for name in roles.iter().filter(|name| !stored.contains(name)) {
         if role::find(rows, account, name)?.is_none() {
             return Err(Rejection::invalid("second_factor", &format!("there is no role `{name}`")).into());

@@ -208,7 +208,7 @@ fn shown(app: &App, rows: &View, revision: u64, account: AccountId) -> Result<Sh
         sent_today: quota::sent_today(rows, account, app.now(rows))?,
         last_error_at: error.as_ref().map(|error| Rfc3339::from(error.at)),
         last_error: error.map(|error| error.reason),
-        ..sms::find_gateway(rows, account)?.as_ref().map(view_of).unwrap_or_default()
+        ..sms::find_gateway(rows, account)?.as_ref().map_or_default(view_of)
     };
     Ok(Shown::new(revision, &view))
 }

@@ -173,8 +173,7 @@ const MAX_RECORDED: usize = 500;
 fn record_redirect(visit: &Visit<'_>, asked: &str, client: &str, cause: Option<&str>) -> Result<(), Problem> {
     let short = |text: &str| text.chars().take(MAX_RECORDED).collect::<String>();
     let known = visit.api.app.find_client(&visit.view, visit.account, client)?;
-    let uris =
-        known.map(|client| [client.row.redirect_uris, client.prefixes.redirect].concat()).unwrap_or_default();
+    let uris = known.map_or_default(|client| [client.row.redirect_uris, client.prefixes.redirect].concat());
     let compared = uris.iter().map(|uri| (difference(uri.as_str(), asked), uri.as_str()));
     let detail = compared.min_by_key(|(parts, _)| parts.len()).map(|(parts, nearest)| {
         format!("{} is registered, with another {}", short(nearest), parts.join(" and "))
@@ -510,7 +509,7 @@ fn consent_page(
 pub(super) fn signed_in_as(visit: &Visit<'_>, browser: &Browser) -> Result<String, Problem> {
     let Principal::User(id) = browser.session.principal else { return Ok(String::new()) };
     let found = user::find(&visit.view, visit.account, id)?;
-    let login = found.map(|user| user.value.login()).unwrap_or_default();
+    let login = found.map_or_default(|user| user.value.login());
     Ok(fill(visit.texts.signed_in_as, &[("user", &login)]))
 }
 

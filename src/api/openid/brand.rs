@@ -37,7 +37,7 @@ pub(super) async fn colors(api: &Api, call: &Call, account: &str) -> Answer {
 async fn colors_of(api: &Api, call: &Call, account: &str) -> Result<String, Problem> {
     let (view, account, _) = issuer_urls(api, call, account, Consistency::Linearizable).await?;
     let color = settings::of(&view, account)?.brand.and_then(|brand| brand.color);
-    Ok(color.map(style_of).unwrap_or_default())
+    Ok(color.map_or_default(style_of))
 }
 
 pub(super) async fn logo(api: &Api, call: &Call, account: &str) -> Answer {

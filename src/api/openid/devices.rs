@@ -153,7 +153,7 @@ fn question_page(
 ) -> Answer {
     let (app, t) = (&visit.api.app, visit.texts);
     let minutes = app.now(&visit.view).0.saturating_sub(device.asked_at.0).div_ceil(60_000).max(1);
-    let address = device.address.as_ref().map(ToString::to_string).unwrap_or_default();
+    let address = device.address.as_ref().map_or_default(ToString::to_string);
     let asked = fill(t.device_asked, &[("minutes", &minutes.to_string()), ("address", &address)]);
     let mut warnings = vec![asked.as_str()];
     if device.client.is_self_made() {

@@ -115,7 +115,7 @@ fn factor_page(
         frame: visit.frame(None)?.with_form("factor", hidden.iter().cloned().chain(key).collect()),
         hidden: &hidden,
         totp,
-        label: factor_names::typed(visit).map(String::from).unwrap_or_default(),
+        label: factor_names::typed(visit).map_or_default(String::from),
         error,
         passkeys,
         passkey_error,

@@ -27,14 +27,14 @@ pub(super) fn typed(visit: &Visit<'_>) -> Option<Label> {
     Label::parse(&name).ok().filter(|_| !name.is_empty())
 }
 
-/// The suggested name of a new app: "Authenticator app", with a number if the user already has one of that name.
-pub(super) fn of_new_app(visit: &Visit<'_>, caller: &Caller) -> Result<Label, Problem> {
-    let (mut name, mut number) = (visit.texts.authenticator.to_owned(), 1_u32);
+/// The name for a new factor: `usual`, with a number if the user already has one of that name.
+pub(super) fn suggest(visit: &Visit<'_>, caller: &Caller, usual: &str) -> Result<Label, Problem> {
+    let (mut name, mut number) = (usual.to_owned(), 1_u32);
     if let Principal::User(user) = caller.principal() {
         let known = factor::usable(&visit.view, visit.account, user)?;
         while known.iter().any(|factor| factor.label.as_str() == name) {
             number += 1;
-            name = format!("{} {number}", visit.texts.authenticator);
+            name = format!("{usual} {number}");
         }
     }
     Ok(Label::parse(&name)?)

@@ -20,9 +20,7 @@ use crate::domain::directory::ldap;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
 use crate::domain::sms::PhoneNumber;
 use crate::domain::user::{self, User};
-use crate::domain::{
-    AccountId, Action, DeviceId, FactorId, Label, Principal, Read, Rejection, Timestamp, UserId,
-};
+use crate::domain::{Action, DeviceId, FactorId, Label, Principal, Rejection, Timestamp, UserId};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 use crate::reply::time;
@@ -91,12 +89,6 @@ pub(super) async fn factors(api: &Api, call: &Call, account: &str) -> Answer {
     let Form { ui_locales, .. } = call.query()?;
     visit.speak(ui_locales.as_deref());
     super::way_back::enter(&mut visit, "factors")?.map_or_else(|| back(&visit), Ok)
-}
-
-/// Whether the user has a password, here or in an LDAP directory.
-pub fn has_password(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
-    Ok(user::find_password(rows, account, id)?.is_some()
-        || ldap::password_holder(rows, account, id)?.is_some())
 }
 
 fn factors_of(visit: &Visit<'_>, browser: &Browser) -> Result<Vec<Factor>, Problem> {
@@ -229,7 +221,7 @@ async fn add(visit: &Visit<'_>, caller: &Caller) -> Answer {
     if let Some((new, label)) = app.waiting_totp(&visit.view, caller)? {
         return new_page(visit, new.id, &new.into(), label.as_str(), None);
     }
-    let label = factor_names::of_new_app(visit, caller)?;
+    let label = factor_names::suggest(visit, caller, visit.texts.authenticator)?;
     match app.add_totp(caller, label.clone(), &visit.call.request_once()).await {
         Ok((new, _)) => new_page(visit, new.id, &new.into(), label.as_str(), None),
         Err(failure) => refuse(visit, caller, failure),
@@ -289,11 +281,13 @@ async fn confirm(visit: &Visit<'_>, caller: &Caller, id: FactorId, code: Option<
 async fn add_passkey(visit: &Visit<'_>, caller: &Caller, step: Step) -> Answer {
     let (app, t, call) = (&visit.api.app, visit.texts, visit.call);
     let is_security_key = step == Step::AddSecurityKey;
-    let label = factor_names::typed(visit).map(String::from);
-    let label = label.unwrap_or_else(|| passkeys::default_name(visit, is_security_key));
+    let label = match factor_names::typed(visit) {
+        Some(typed) => typed,
+        None => factor_names::suggest(visit, caller, &passkeys::default_name(visit, is_security_key))?,
+    };
     let mut error = None;
     if let Some((flow, credential)) = passkeys::answer(call)? {
-        let (name, whose) = (Some(Label::parse(&label)?), caller.principal().to_string());
+        let (name, whose) = (Some(label.clone()), caller.principal().to_string());
         // A form that is sent twice adds one passkey and gets the same reply.
         let (request, said) = (call.request_once(), call.form_text()?.as_bytes());
         let request = request.keyed(visit.account.as_str(), &whose, &flow, call.route, said).attempt(0);
@@ -384,10 +378,15 @@ fn ask_before_removal(visit: &Visit<'_>, browser: &Browser, id: FactorId) -> Ans
     texts.extend(number.as_deref());
     let now = visit.api.app.now(&visit.view);
     if let Some(user) = user_of(visit, browser)?
-        && has_password(&visit.view, visit.account, user.id)?
+        && ldap::has_any_password(&visit.view, visit.account, user.id)?
         && factor::is_required_because_of(&visit.view, visit.account, &user, id, now)?
     {
         texts.push(t.remove_hint);
+    }
+    if let Principal::User(user) = browser.session.principal
+        && factor::is_only_way_in(&visit.view, visit.account, user, factor)?
+    {
+        texts.push(t.passkey_needed);
     }
     let page = RemoveFactor { frame: visit.frame(None)?, title, texts: &texts, factor: id.to_string() };
     visit.show_own(StatusCode::OK, &page)

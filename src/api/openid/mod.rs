@@ -63,7 +63,7 @@ use crate::replica::{Consistency, MAX_STALENESS};
 use crate::routes::with_trimming;
 use crate::typed::Trimming;
 use conclave_cluster::state::View;
-pub use factors::{has_password, icon_of};
+pub use factors::icon_of;
 pub use passkeys::suggested_name;
 
 /// All routes below `/oidc`.

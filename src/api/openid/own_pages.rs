@@ -74,13 +74,18 @@ pub(super) async fn show_password(api: &Api, call: &Call, account: &str) -> Answ
     }
 }
 
-fn password_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
+/// The login of the signed-in user, or else an empty text.
+pub(super) fn own_login(visit: &Visit<'_>) -> Result<String, Problem> {
     let login = match visit.browser.as_ref().map(|browser| browser.session.principal) {
         Some(Principal::User(id)) => {
-            user::find(&visit.view, visit.account, id)?.map(|user| user.value.login()).unwrap_or_default()
+            user::find(&visit.view, visit.account, id)?.map_or_default(|user| user.value.login())
         }
         Some(_) | None => String::new(),
     };
+    Ok(crate::domain::readable(&login))
+}
+
+fn password_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
     let mut hidden = pending.hidden();
     let frame = visit.frame(Some(("password", &hidden)))?;
     hidden.push(visit.once()?);
@@ -88,7 +93,7 @@ fn password_page(visit: &Visit<'_>, pending: &PendingRequest) -> Answer {
         frame,
         title: visit.texts.change_password,
         hidden: &hidden,
-        login: &crate::domain::readable(&login),
+        login: &own_login(visit)?,
         hint: password_hint(visit)?,
         notice: None,
         is_by_link: false,

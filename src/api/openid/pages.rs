@@ -244,7 +244,7 @@ impl TotpEnrolment {
     /// The QR code. It is part of the page, because a separate file would need an address that reveals the key.
     fn picture(&self) -> HtmlSafeOutput<String> {
         let picture = qr_code::svg(self.uri.expose());
-        HtmlSafeOutput(picture.map(|picture| picture.expose().clone()).unwrap_or_default())
+        HtmlSafeOutput(picture.map_or_default(|picture| picture.expose().clone()))
     }
 }
 

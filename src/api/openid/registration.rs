@@ -389,7 +389,7 @@ pub(super) async fn welcome(
         return Ok(page);
     }
 
-    let login = user::find(&done.view, visit.account, id)?.map(|row| row.value.login()).unwrap_or_default();
+    let login = user::find(&done.view, visit.account, id)?.map_or_default(|row| row.value.login());
     let signed_in = open_session(&visit, &pending, &login, password, false).await;
     match signed_in {
         Ok(tokens) => complete_sign_in(visit, tokens, false, |visit| resume(visit, pending)).await,

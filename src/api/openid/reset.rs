@@ -4,6 +4,7 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 
 use super::authorize::invalid_request_page;
+use super::own_pages::own_login;
 use super::pages::OneField;
 use super::pending::{PendingRequest, pending_request};
 use super::providers::by_domain;
@@ -24,7 +25,7 @@ struct Form {
 pub(super) async fn show_reset(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     match pending_request(&mut visit, call.query()?)? {
-        Ok(pending) => reset_page(&visit, StatusCode::OK, &pending, "", None),
+        Ok(pending) => reset_page(&visit, StatusCode::OK, &pending, &own_login(&visit)?, None),
         Err(invalid) => invalid_request_page(&visit, &invalid),
     }
 }

@@ -85,8 +85,7 @@ fn mapped_claims(
     let entries = own.chain(of_apis.map(|(_, entry)| entry));
     let mut names: BTreeSet<String> = entries.map(|entry| entry.name.to_string()).collect();
 
-    let always =
-        keycloak::of(rows, account, client).ok().flatten().map(|format| format.scopes).unwrap_or_default();
+    let always = keycloak::of(rows, account, client).ok().flatten().map_or_default(|format| format.scopes);
     for mapper in keycloak::extras_of(rows, account, client).unwrap_or_default().mappers {
         if mapper.scope.as_ref().is_none_or(|scope| always.contains(scope) || scopes.contains(scope)) {
             names.extend(mapper.claim().map(keycloak::mapper::MappedClaim::root));

@@ -400,6 +400,10 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
             let text = fill(t.codes_locked, &[("minutes", &left_ms.div_ceil(60_000).to_string())]);
             refuse(StatusCode::TOO_MANY_REQUESTS, &text, Some(left_ms.div_ceil(1_000)))
         }
+        // Only a blocked IP address is allowed no attempt at all.
+        Failure::Limited(exceeded) if exceeded.allowance.limit == 0 => {
+            refuse(StatusCode::TOO_MANY_REQUESTS, t.network_blocked, None)
+        }
         Failure::Limited(exceeded) => {
             let seconds =
                 Some(exceeded.retry_after.as_secs() + u64::from(exceeded.retry_after.subsec_nanos() > 0));

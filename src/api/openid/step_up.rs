@@ -4,7 +4,7 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 use warp::reply::Response;
 
-use super::factors::{Step, back, has_password};
+use super::factors::{Step, back};
 use super::pages::StepUpCode;
 use super::pending::PendingRequest;
 use super::providers::ask_for_provider_mfa;
@@ -14,6 +14,7 @@ use super::texts::fill;
 use super::visit::Visit;
 use crate::Answer;
 use crate::app::{Caller, Failure};
+use crate::domain::directory::ldap;
 use crate::domain::federation::sessions::via;
 use crate::domain::{Principal, Rejection, UserId, factor, mail, readable, user};
 use crate::http::problem::Problem;
@@ -47,7 +48,7 @@ pub(super) fn sign_in_again(visit: &Visit<'_>, caller: &Caller) -> Answer {
     let t = visit.texts;
     let typed = SignInInput {
         login: caller.name(),
-        error: Some(if has_password(&visit.view, visit.account, user)? {
+        error: Some(if ldap::has_any_password(&visit.view, visit.account, user)? {
             t.sign_in_again
         } else {
             t.sign_in_anew
@@ -107,7 +108,7 @@ pub(super) fn no_email_sent(visit: &Visit<'_>, user: UserId) -> Result<Refusal, 
 
 fn code_page(visit: &Visit<'_>, user: UserId, then: Step, refusal: Option<&Refusal>) -> Answer {
     let found = user::find(&visit.view, visit.account, user)?;
-    let email = found.and_then(|row| row.value.email).map(String::from).unwrap_or_default();
+    let email = found.and_then(|row| row.value.email).map_or_default(String::from);
     let (Form { factor, sign_out, .. }, _) = visit.call.form_with_resources()?;
     let mut hidden = vec![("step", Step::ConfirmAddress.name().to_owned()), ("then", then.name().to_owned())];
     hidden.extend(factor.map(|id| ("factor", id)));

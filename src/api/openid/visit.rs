@@ -412,7 +412,7 @@ pub fn set_cookie(
     let is_secure = is_secure(urls);
     let name = cookie_name(is_secure, name);
     let secure = if is_secure { "; Secure" } else { "" };
-    let max_age = max_age.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default();
+    let max_age = max_age.map_or_default(|seconds| format!("; Max-Age={seconds}"));
     let text = format!("{name}={value}; Path=/; HttpOnly; SameSite=Lax{secure}{max_age}");
     let text = HeaderValue::from_str(&text).map_err(|_| Failure::Internal("a cookie that is no header"))?;
     response.headers_mut().append(SET_COOKIE, text);

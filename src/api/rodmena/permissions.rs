@@ -80,7 +80,7 @@ async fn check(api: &Api, call: &Call, Checker(reader): &Checker, role: &str, pe
 async fn list(api: &Api, call: &Call, reader: &Reader, role: &str) -> Answer {
     let role = names::role(role)?;
     let found = reader.ask(|rows, account| role::find(rows, account, &role))?;
-    let permissions = found.map(|row| row.value.permissions).unwrap_or_default();
+    let permissions = found.map_or_default(|row| row.value.permissions);
     let permissions: Vec<PermissionView> =
         permissions.into_iter().map(|name| PermissionView { name: name.into() }).collect();
     api.seen(call, reader, Seen::new("list.permissions", format!("role/{role}")));

@@ -167,7 +167,7 @@ pub(super) fn generate_key(
         .map_err(|_| Failure::Internal("the random number generator failed"))?;
     let pair = SigningKey::new(&id, KeyAlgorithm::EdDsa, private)
         .map_err(|_| Failure::Internal("a new signing key is malformed"))?;
-    let public = pair.verifying().public().map(|bytes| bytes.to_vec()).unwrap_or_default();
+    let public = pair.verifying().public().map_or_default(|bytes| bytes.to_vec());
     let private = crate::domain::Sealed::new(encrypted);
     Ok(key::NewSigningKey { id, algorithm: key::KeyAlgorithm::EdDsa, public, private })
 }

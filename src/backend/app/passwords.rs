@@ -86,7 +86,7 @@ impl App {
     ) -> Result<(PasswordHash, u8), Failure> {
         let policy = password_policy(view, account, wanted.of_surface)?;
         let found = user::find(view, account, user)?.map(|row| row.value);
-        let mut about = found.as_ref().map(names_of).unwrap_or_default();
+        let mut about = found.as_ref().map_or_default(names_of);
         about.extend(new_names(changes));
         let reused = match current {
             Some((current, stored)) => {

@@ -312,7 +312,7 @@ impl App {
             if after.unwrap_or_default() >= head.sequence {
                 return Ok(());
             }
-            let wanted = Wanted { since: Some(since).filter(|_| after.is_none()), ..Wanted::default() };
+            let wanted = Wanted { since: after.is_none().then_some(since), ..Wanted::default() };
             let deadline = Instant::now() + READ_TIMEOUT;
             let reading = self.read_trail(&rows, account, Trail::Acts, deadline, move |records| {
                 page(records, &head, &wanted, (Order::OldestFirst, after), AT_ONCE)

@@ -145,7 +145,7 @@ impl ListName {
 
     /// Only the path if the cluster has no URL: that of this node would differ from the `sub` that other nodes sign.
     fn uri(self, view: &View) -> Result<String, Rejection> {
-        let base = openid::base(view)?.map(|base| base.address.to_string()).unwrap_or_default();
+        let base = openid::base(view)?.map_or_default(|base| base.address.to_string());
         let prefix = match self.issuer {
             Issuer::Native => "v1/accounts",
             Issuer::OpenId => "oidc",

@@ -281,7 +281,7 @@ impl Listing {
                 let name = if name.trim().is_empty() { user.login() } else { name };
                 Key::Text(name.to_lowercase())
             }
-            Order::Email => Key::Text(user.email.as_ref().map(Email::folded).unwrap_or_default()),
+            Order::Email => Key::Text(user.email.as_ref().map_or_default(Email::folded)),
         })
     }
 }

@@ -88,7 +88,7 @@ impl JoinToken {
     /// The text of the token, to be given to the operator of the new node.
     pub fn text(&self) -> Secret<String> {
         // Encoding into a vector does not fail.
-        let mut bytes = Zeroizing::new(postcard::to_stdvec(self).unwrap_or_default());
+        let mut bytes = Zeroizing::new(postcard::to_vec(self).unwrap_or_default());
         let check = check_of(&bytes);
         bytes.extend_from_slice(&check);
         Secret::new(format!("{JOIN_TOKEN_PREFIX}{}", *Zeroizing::new(URL_SAFE_NO_PAD.encode(&*bytes))))
@@ -154,7 +154,7 @@ mod tests {
         assert_eq!((read.cluster, read.fingerprint, read.id), (made.cluster, made.fingerprint, made.id));
         assert_eq!((read.expires_ms, &read.addresses), (3, &made.addresses));
         assert_eq!(read.secret().expose(), made.secret().expose());
-        assert!(read.hash() == hash_of(made.secret().expose()));
+        assert_eq!(read.hash(), hash_of(made.secret().expose()));
         assert!(!format!("{read:?}").contains("secret"));
     }
 

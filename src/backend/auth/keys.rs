@@ -106,7 +106,7 @@ impl VerifyingKey {
         Ok(Self {
             kid: parse_kid(kid)?,
             algorithm: KeyAlgorithm::Hs256,
-            decoding: vec![DecodingKey::from_secret(secret)],
+            decoding: vec![DecodingKey::from_secret(secret).map_err(|_| KeyError::SecretTooShort)?],
             identity: identity(KeyAlgorithm::Hs256, secret),
             public: None,
         })
@@ -116,7 +116,7 @@ impl VerifyingKey {
     #[must_use]
     pub fn or_secret(mut self, secret: &[u8]) -> Self {
         if self.algorithm == KeyAlgorithm::Hs256 {
-            self.decoding.push(DecodingKey::from_secret(secret));
+            self.decoding.extend(DecodingKey::from_secret(secret));
         }
         self
     }

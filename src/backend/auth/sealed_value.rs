@@ -78,7 +78,7 @@ pub fn seal(
 ) -> Result<String, NoRandomness> {
     let mut salt = [0; SALT_BYTES];
     aws_lc_rs::rand::fill(&mut salt).map_err(|_| NoRandomness)?;
-    let mut body = postcard::to_stdvec(value).map_err(|_| NoRandomness)?;
+    let mut body = postcard::to_vec(value).map_err(|_| NoRandomness)?;
     // The key is used only once, so the nonce may be constant.
     let nonce = Nonce::assume_unique_for_key([0; NONCE_LEN]);
     let cipher = cipher(key, purpose, account, &salt).ok_or(NoRandomness)?;

@@ -51,7 +51,9 @@ impl SigningKey {
                 (EncodingKey::from_ed_der(private.expose()), VerifyingKey::ed25519(kid, public)?)
             }
             KeyAlgorithm::Hs256 => {
-                (EncodingKey::from_secret(private.expose()), VerifyingKey::hs256(kid, &private)?)
+                let encoding =
+                    EncodingKey::from_secret(private.expose()).map_err(|_| KeyError::SecretTooShort)?;
+                (encoding, VerifyingKey::hs256(kid, &private)?)
             }
         };
         Ok(Self { private, encoding, verifying })

@@ -403,14 +403,14 @@ impl fmt::Display for Origin {
 /// The earlier name of a setting for an error message, if it has one.
 fn earlier(name: &str) -> String {
     let earlier = table::SETTINGS.iter().find(|setting| setting.name == name).and_then(Setting::earlier_name);
-    earlier.map(|earlier| format!(" (earlier `{earlier}`)")).unwrap_or_default()
+    earlier.map_or_default(|earlier| format!(" (earlier `{earlier}`)"))
 }
 
 /// Why the settings cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// No setting has this name.
-    #[error("unknown setting `{name}` {origin}{}", nearest.map(|n| format!("; did you mean `{n}`?")).unwrap_or_default())]
+    #[error("unknown setting `{name}` {origin}{}", nearest.map_or_default(|n| format!("; did you mean `{n}`?")))]
     Unknown {
         /// The name as given.
         name: String,

@@ -180,7 +180,7 @@ impl Older {
                 Port => "port",
                 Is(..) | Cors | Algorithm | Unused(_) | UnusedIfOn(_) | UnusedIfOff(_) => continue,
             };
-            let value = self.0.get(variable).map(|value| value.to_string()).unwrap_or_default();
+            let value = self.0.get(variable).map_or_default(|value| value.to_string());
             agree(&mut parts, part, variable, value)?;
         }
         let default = SETTINGS.iter().find(|setting| setting.name == LISTEN).map_or("", |s| s.default);

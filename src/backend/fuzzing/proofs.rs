@@ -107,8 +107,7 @@ pub(super) fn access_token(data: &[u8]) {
 /// A text with these changes, each a place and a byte.
 fn altered(good: &str, changes: &[u8]) -> Option<String> {
     let mut bytes = good.as_bytes().to_vec();
-    for change in changes.chunks_exact(3).take(8) {
-        let &[high, low, to] = change else { continue };
+    for &[high, low, to] in changes.as_chunks::<3>().0.iter().take(8) {
         let at = usize::from(u16::from_be_bytes([high, low])) % (bytes.len() + 1);
         match bytes.get_mut(at) {
             Some(byte) => *byte = to,

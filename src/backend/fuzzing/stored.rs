@@ -106,23 +106,20 @@ pub(super) fn node_request(data: &[u8]) {
 /// Requests to the leader, and its responses.
 pub(super) fn leader_request(data: &[u8]) {
     if let Some((request, _)) = LeaderRequest::decode(data) {
-        let written = must(postcard::to_stdvec(&request), "a request is written again");
+        let written = must(postcard::to_vec(&request), "a request is written again");
         let Some((again, trace)) = LeaderRequest::decode(&written) else {
             found("a request does not decode")
         };
         assert!(trace.is_none(), "a trace out of nothing");
-        assert!(
-            postcard::to_stdvec(&again).is_ok_and(|again| again == written),
-            "a message is another one now"
-        );
+        assert!(postcard::to_vec(&again).is_ok_and(|again| again == written), "a message is another one now");
         if let LeaderRequest::Count { attempt, .. } = &request {
             let counted = AttemptLimits::default().count(attempt, Instant::now());
             assert!(counted.is_ok(), "the first attempt is one too many");
         }
     }
     if let Ok(answer) = postcard::from_bytes::<LeaderResponse>(data) {
-        let written = must(postcard::to_stdvec(&answer), "an answer is written again");
+        let written = must(postcard::to_vec(&answer), "an answer is written again");
         let again: LeaderResponse = must(postcard::from_bytes(&written), "and read again");
-        assert!(postcard::to_stdvec(&again).is_ok_and(|again| again == written), "an answer is another one");
+        assert!(postcard::to_vec(&again).is_ok_and(|again| again == written), "an answer is another one");
     }
 }

@@ -89,7 +89,7 @@ async fn answer(
         Err(Refused::TooLong | Refused::TooLate | Refused::NotDone) => LeaderResponse::NotDone,
         Err(Refused::Unknown) => LeaderResponse::Unknown,
     };
-    postcard::to_stdvec(&response).map(Bytes::from).map_err(|_| Unavailable::Overloaded)
+    postcard::to_vec(&response).map(Bytes::from).map_err(|_| Unavailable::Overloaded)
 }
 
 /// Holds a result back until no read lease can hide it. That includes rejections and replays: "already revoked" is an

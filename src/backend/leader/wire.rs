@@ -68,12 +68,13 @@ impl LeaderRequest {
                 *remaining_ms = millis(deadline.saturating_duration_since(Instant::now()));
             }
         }
+        let mut request = Vec::with_capacity(USUAL_BYTES);
+        let encoded = match trace::current() {
+            Some(trace) => postcard::to_extend(&(self, trace), &mut request),
+            None => postcard::to_extend(self, &mut request),
+        };
         // A request that cannot be encoded (none of ours) is empty, and the receiving node refuses it.
-        let request = postcard::to_extend(self, Vec::with_capacity(USUAL_BYTES)).unwrap_or_default();
-        match trace::current() {
-            Some(trace) => postcard::to_extend(&trace, request).unwrap_or_default().into(),
-            None => request.into(),
-        }
+        encoded.map_or_default(|()| request.into())
     }
 
     /// Decodes a request and its trace. Older releases, and nodes that act on their own, send no trace.
@@ -106,7 +107,7 @@ mod tests {
     use super::*;
 
     fn written(value: &impl Serialize) -> String {
-        let bytes = postcard::to_stdvec(value).unwrap();
+        let bytes = postcard::to_vec(value).unwrap();
         bytes.iter().fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
     }
 

@@ -308,7 +308,7 @@ impl Collector {
             let body = Limited::new(response.into_body(), MAX_ANSWER_BYTES).collect().await;
             if status.is_success() {
                 // The collector has the spans, even if the body cannot be read.
-                let body = body.map(Collected::to_bytes).unwrap_or_default();
+                let body = body.map_or_default(Collected::to_bytes);
                 return Ok(rejected(&body));
             }
             let error = io::Error::other(format!("it responded with {status}"));

@@ -48,7 +48,7 @@ impl LogQueue {
 
     pub(super) fn read_output(&self) -> LogOutput {
         let state = self.lock();
-        let wait = state.writing_since.map(|since| since.elapsed()).unwrap_or_default();
+        let wait = state.writing_since.map_or_default(|since| since.elapsed());
         LogOutput { wait, dropped_lines: state.dropped_lines }
     }
 

@@ -131,7 +131,7 @@ impl Counter {
 
     fn take(&self, amount: usize) -> bool {
         let grow = |count: usize| count.checked_add(amount).filter(|count| *count <= self.limit);
-        self.count.fetch_update(Ordering::AcqRel, Ordering::Acquire, grow).is_ok()
+        self.count.try_update(Ordering::AcqRel, Ordering::Acquire, grow).is_ok()
     }
 
     fn give(&self, amount: usize) -> usize {

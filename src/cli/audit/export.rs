@@ -241,7 +241,7 @@ fn lost(answer: &Answer) -> Option<Lost> {
         first: u64,
         last: u64,
     }
-    let refusal = Some(&answer.body).filter(|_| answer.status == 410)?;
+    let refusal = (answer.status == 410).then_some(&answer.body)?;
     let Refusal { code, first, last } = serde_json::from_str(refusal).ok()?;
     (code == "records_lost").then_some(Lost { first, last })
 }

@@ -61,7 +61,7 @@ async fn download(
     to: &mut impl Write,
     file: &Path,
 ) -> Result<(), Failure> {
-    let query = account.map(in_path).transpose()?.map(|id| format!("?account={id}")).unwrap_or_default();
+    let query = account.map(in_path).transpose()?.map_or_default(|id| format!("?account={id}"));
     let response = transfer::get(config, &format!("/v1/cluster/backup{query}")).await?;
     let mut body = response.into_body();
     let mut progress = Progress::default();

@@ -174,7 +174,7 @@ impl Reader<'_> {
 
     fn conflict(&mut self, path: &[&str], line: u64, problem: &str) {
         let path = path.join(".");
-        let first = self.sources.positions.get(&path).map(ToString::to_string).unwrap_or_default();
+        let first = self.sources.positions.get(&path).map_or_default(ToString::to_string);
         self.fail(line, format!("{path}: {problem}; the first is at {first}"));
     }
 

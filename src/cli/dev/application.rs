@@ -75,8 +75,14 @@ impl Application {
         let token = Secret::new(text(&signed_in, "access_token"));
         let uris =
             CALLBACKS.map(|path| ["localhost", "127.0.0.1"].map(|host| format!("http://{host}{path}")));
+        // Links back to an application lead to the origin of its first redirect URI.
+        let own = node
+            .port()
+            .checked_add(super::DEMO_ABOVE)
+            .map(|port| format!("http://localhost:{port}/callback"));
+        let uris: Vec<_> = own.into_iter().chain(uris.concat()).collect();
         let body = json!({
-            "id": "demo", "name": "Demo application", "redirect_uris": uris.concat(),
+            "id": "demo", "name": "Demo application", "redirect_uris": uris,
             "logout_uris": ["http://localhost/", "http://127.0.0.1/"],
         });
         let path = format!("/v1/accounts/{account}/clients");
@@ -315,7 +321,7 @@ impl Site {
             .filter_map(|pair| pair.split_once('='))
             .map(|(name, value)| (name.to_owned(), decode(value, true).unwrap_or_default()))
             .collect();
-        let of = |name: &str| given.get(name).map(String::as_str).unwrap_or_default();
+        let of = |name: &str| given.get(name).map_or_default(String::as_str);
         if !of("error").is_empty() {
             return Err(format!("{}: {}", of("error"), of("error_description")));
         }

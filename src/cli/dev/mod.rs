@@ -266,7 +266,7 @@ async fn show(
     let site = format!("http://localhost:{port}");
     let inbox = Inbox::open(folder, &config).await;
     let inbox_key = is_published(folder).then(random_password).transpose().ok()?;
-    let query = inbox_key.as_ref().map(|key| format!("?key={}", key.expose())).unwrap_or_default();
+    let query = inbox_key.as_ref().map_or_default(|key| format!("?key={}", key.expose()));
     let _ = match &inbox {
         Ok(_) => writeln!(greeting, "  Emails to your users: {site}/mails{query}"),
         Err(error) => writeln!(greeting, "  Emails to your users are not shown: {error}"),

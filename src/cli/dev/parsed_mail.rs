@@ -28,7 +28,7 @@ impl ParsedMail {
         let mail = String::from_utf8_lossy(mail);
         let parts = leaves(&mail);
         let find = |kind: &str| parts.iter().find(|part| header(part, "Content-Type").starts_with(kind));
-        let part = |kind: &str| find(kind).map(|part| content(part)).unwrap_or_default();
+        let part = |kind: &str| find(kind).map_or_default(|part| content(part));
         let mut html = part("text/html");
         if let Some(logo) = find("image/") {
             let kind = header(logo, "Content-Type");

@@ -312,7 +312,7 @@ async fn digests(config: &Config, first: Vec<Report>) -> Check {
         }
         if round + 1 < ROUNDS {
             sleep(BETWEEN_ROUNDS).await;
-            reports = self::reports(config).await.map(|all| all.reports).unwrap_or_default();
+            reports = self::reports(config).await.map_or_default(|all| all.reports);
         }
     }
     let figure = "not comparable now: the nodes were never all at the same revision";

@@ -31,13 +31,8 @@ fn judge(mail: &ClusterMail, now: LogTime) -> Option<Check> {
     let takes_none = mail.queued > 0 && mail.sent == 0 && mail.answer.is_some();
     if takes_none || wait_ms > WARN_WAIT_MS {
         let figure = format!("{} queued, the oldest for {} minutes: {answer}", mail.queued, wait_ms / 60_000);
-        let tokens = mail
-            .server
-            .as_ref()?
-            .oauth_token_url
-            .as_ref()
-            .map(|url| format!(" and {url}"))
-            .unwrap_or_default();
+        let tokens =
+            mail.server.as_ref()?.oauth_token_url.as_ref().map_or_default(|url| format!(" and {url}"));
         let remedy =
             format!("let all nodes reach {server}{tokens}, or correct the settings with `conclave mail set`");
         return Some(Check::is(NAME, Health::Warn, figure, remedy));

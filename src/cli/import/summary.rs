@@ -88,7 +88,7 @@ fn problems(import: &Import) -> String {
 fn problem(problem: &ImportProblem) -> String {
     let ImportProblem { file, line, code, login, detail, .. } = problem;
     let kind = if problem.skipped { "skipped" } else { "warning" };
-    let row = problem.row.filter(|row| row != line).map(|row| format!(" (row {row})")).unwrap_or_default();
+    let row = problem.row.filter(|row| row != line).map_or_default(|row| format!(" (row {row})"));
     let head = format!("{kind}  {file}:{line}{row}  {login}  [{code}]");
     format!("{}\n         {}", printable(&head), sentence(detail))
 }

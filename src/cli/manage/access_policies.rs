@@ -276,7 +276,7 @@ async fn show_report(api: &mut Connection, name: &str) -> Result<(), Failure> {
 }
 
 fn describe_ending(report: &Value) -> String {
-    report.get("would_end").map(|forecast| describe_count(forecast, "sessions")).unwrap_or_default()
+    report.get("would_end").map_or_default(|forecast| describe_count(forecast, "sessions"))
 }
 
 fn describe_count(counts: &Value, field: &str) -> String {

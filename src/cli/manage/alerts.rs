@@ -73,9 +73,11 @@ pub(super) async fn run(api: &mut Connection, command: AlertCommand) -> Result<(
         AlertCommand::List => list(api, "alerts", COLUMNS).await,
         AlertCommand::Blocked => list(api, BLOCKED, BLOCK_COLUMNS).await,
         AlertCommand::Block { address } => {
+            let blocked =
+                if address.contains(':') { format!("the /64 network of {address}") } else { address.clone() };
             api.change(
                 Request::new(Method::PUT, &[BLOCKED, &address]),
-                &format!("Blocked {address} for 7 days"),
+                &format!("Blocked {blocked} for 7 days"),
             )
             .await
         }

@@ -16,7 +16,7 @@ pub(super) fn parse_seconds(text: &str) -> Result<u64, &'static str> {
 pub(super) fn format_seconds(resource: &Value, field: &str) -> String {
     let Some(seconds) = resource.get(field).and_then(Value::as_u64) else { return String::new() };
     let unit = UNITS.into_iter().find(|(length, _)| seconds.is_multiple_of(*length));
-    unit.map(|(length, name)| format!("{}{name}", seconds / length)).unwrap_or_default()
+    unit.map_or_default(|(length, name)| format!("{}{name}", seconds / length))
 }
 
 #[cfg(test)]

@@ -72,7 +72,7 @@ pub(super) async fn run(args: &LoginArgs) -> Result<(), Failure> {
     if let Some(variable) = overriding_variable(&name) {
         note(&format!("! {variable} is set, so commands use this session only with --context."));
     }
-    let user = context.session.map(|session| session.user).unwrap_or_default();
+    let user = context.session.map_or_default(|session| session.user);
     print::line(&format!("Signed in as {user}. The current context is {name}."))
 }
 

@@ -109,7 +109,7 @@ pub(super) fn bytes(bytes: &[u8]) -> Result<(), Failure> {
 
 /// A field of a resource as text; empty if it is missing.
 pub(super) fn text(resource: &Value, field: &str) -> String {
-    resource.get(field).map(plain).unwrap_or_default()
+    resource.get(field).map_or_default(plain)
 }
 
 /// A field of a resource; `null` if it is missing.

@@ -69,7 +69,7 @@ fn name_of(user: &Value) -> String {
 }
 
 fn read_hold(user: &Value, field: &str) -> String {
-    user.get("hold").map(|hold| text(hold, field)).unwrap_or_default()
+    user.get("hold").map_or_default(|hold| text(hold, field))
 }
 
 fn describe_effect(user: &Value) -> &'static str {

@@ -21,9 +21,7 @@ const COLUMNS: Columns = &[
     ("ACTIVE", |account| account.get("active").map_or("unknown", |_| "yes").to_owned()),
     ("REASON", |account| text(account, "reason")),
     ("USER", |account| text(account, if account.get("login").is_some() { "login" } else { "user_id" })),
-    ("DEACTIVATION", |account| {
-        account.get("deactivation").map(|last| text(last, "state")).unwrap_or_default()
-    }),
+    ("DEACTIVATION", |account| account.get("deactivation").map_or_default(|last| text(last, "state"))),
 ];
 
 pub(super) const RESULT_COLUMNS: Columns = &[

@@ -115,7 +115,7 @@ impl PolicyInput {
             outside: to_lines(policy.networks()),
             except_groups: to_lines(policy.except_groups.iter()),
             require: policy.require.map_or("", Requirement::name).to_owned(),
-            max_age_s: policy.max_age.map(|age| duration::format(age.seconds())).unwrap_or_default(),
+            max_age_s: policy.max_age.map_or_default(|age| duration::format(age.seconds())),
             ends_sessions: false,
             revision: stored.revision,
         }
@@ -267,7 +267,7 @@ impl PolicyForm {
 
 pub(super) async fn new_form(page: &Page<'_>) -> Answer {
     let NewQuery { template } = page.call.query()?;
-    let input = presets::find(&template).map(PolicyInput::of_preset).unwrap_or_default();
+    let input = presets::find(&template).map_or_default(PolicyInput::of_preset);
 
     let mut form = PolicyForm::new(page, None, input)?;
     if let [(_, is_selected)] = form.networks.as_mut_slice() {

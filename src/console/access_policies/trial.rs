@@ -123,7 +123,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     let decision = if let Some(assurance) = Assurance::named(&input.assurance) {
         input.decide(page, assurance, &mut errors)?
     } else {
-        input.address = page.call.address().map(|own| own.to_string()).unwrap_or_default();
+        input.address = page.call.address().map_or_default(|own| own.to_string());
         None
     };
     let results = decision.as_ref().and_then(|decision| decision.policies.as_deref()).unwrap_or_default();

@@ -99,7 +99,7 @@ impl ItemList {
             rows.push(row);
         }
 
-        let after = after.map(|id| id.to_string()).unwrap_or_default();
+        let after = after.map_or_default(|id| id.to_string());
         Ok(Self {
             t: visit.t,
             url: visit.url.clone(),

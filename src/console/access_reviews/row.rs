@@ -185,7 +185,7 @@ fn list_facts(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<ItemFact> {
     add(t.review_ends, "", item.expires_at);
 
     let verdict = item.verdict.as_ref();
-    let decider = shown.decider.as_ref().map(NamedPrincipal::display_name).unwrap_or_default();
+    let decider = shown.decider.as_ref().map_or_default(NamedPrincipal::display_name);
     // Such an item has a decision only if its grant is back after a removal.
     let is_undecided = matches!(item.state, ItemState::Open | ItemState::NotReviewed);
     let outcome = if is_undecided { ItemState::Removed } else { item.state };

@@ -197,9 +197,9 @@ pub(super) fn show(values: &mut Values, client: &Value) {
     }
     // The name of a role may contain spaces and commas.
     let roles = format.get("roles").filter(|roles| roles.is_array());
-    values.set(ROLES.name, roles.map(Value::to_string).unwrap_or_default());
+    values.set(ROLES.name, roles.map_or_default(Value::to_string));
     for field in [MAPPERS, ROLE_CLIENTS] {
-        values.set(field.name, flat.get(field.name).map(format_list).unwrap_or_default());
+        values.set(field.name, flat.get(field.name).map_or_default(format_list));
     }
 }
 

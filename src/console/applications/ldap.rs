@@ -100,8 +100,7 @@ pub(super) fn add_values(values: &mut Values, client: &Value) {
     let ranges = client.pointer("/ldap/user_attributes");
     values.set(USER_ATTRIBUTES.name, switch(ranges.is_some()));
     for Field { name, .. } in BOUNDS {
-        values
-            .set(name, ranges.and_then(|ranges| ranges.get(name)).map(Value::to_string).unwrap_or_default());
+        values.set(name, ranges.and_then(|ranges| ranges.get(name)).map_or_default(Value::to_string));
     }
 }
 

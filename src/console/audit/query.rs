@@ -117,7 +117,7 @@ impl AuditQuery {
     pub(super) fn link(&self, path: &str, name: &str, value: &str) -> String {
         let own = self.pairs();
         let kept = own.iter().filter(|(own, _)| *own != name).map(|(name, value)| (*name, value.as_str()));
-        let new = Some((name, value)).filter(|_| !value.is_empty());
+        let new = (!value.is_empty()).then_some((name, value));
         let query = encode(&kept.chain(new).collect::<Vec<_>>());
         if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
     }

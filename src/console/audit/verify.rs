@@ -96,7 +96,7 @@ pub(super) async fn verify(page: &Page<'_>) -> Answer {
             Err(failure) => return Err(failure.into()),
         }
         if Instant::now() > end && reached.sequence < head.sequence {
-            let hash = reached.hash.map(|hash| hex(&hash)).unwrap_or_default();
+            let hash = reached.hash.map_or_default(|hash| hex(&hash));
             let next = format!("{path}&after={}&hash={hash}", reached.sequence);
             let done = reached.sequence.saturating_sub(head.first.saturating_sub(1));
             outcome.rest = Some((done, count(&head), next));

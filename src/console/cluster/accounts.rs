@@ -230,7 +230,7 @@ impl EditForm {
             frame: Frame::new(page, Section::Cluster, name_of(page.view, id)?)?,
             add_factor: add_factor(page, operator),
             id,
-            slug: slug::of(page.view, id)?.map(|slug| slug.to_string()).unwrap_or_default(),
+            slug: slug::of(page.view, id)?.map_or_default(|slug| slug.to_string()),
             is_main: slug::main_account(page.view)? == Some(id),
             has_root: account.root().is_some(),
             closed: match account.state {

@@ -129,7 +129,7 @@ fn read_settings(page: &Page<'_>, operator: &Operator) -> Result<Settings, Probl
     let input = UrlInput {
         url: base.address.to_string(),
         root: root.unwrap_or_default(),
-        passkey_domain: base.passkey_domain.map(String::from).unwrap_or_default(),
+        passkey_domain: base.passkey_domain.map_or_default(String::from),
         confirm: false,
     };
     Settings::new(page, operator, input)

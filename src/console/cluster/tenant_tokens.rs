@@ -113,7 +113,7 @@ impl TokenPage {
             path: page_of(id),
             is_revoked: tenant_token::list(page.view)?.iter().all(|token| token.id != id),
             has_quota: usage.max_accounts.is_some(),
-            quota: usage.max_accounts.map(|most| most.to_string()).unwrap_or_default(),
+            quota: usage.max_accounts.map_or_default(|most| most.to_string()),
             active: count(Account::is_open),
             suspended: count(Account::is_suspended),
             closed: count(Account::is_closed),

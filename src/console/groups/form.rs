@@ -99,7 +99,7 @@ impl GroupInput {
         let group = &stored.value;
         Self {
             name: group.name.to_string(),
-            description: group.description.as_ref().map(ToString::to_string).unwrap_or_default(),
+            description: group.description.as_ref().map_or_default(ToString::to_string),
             revision: stored.revision,
         }
     }

@@ -135,7 +135,7 @@ impl<'p> Membership<'p> {
             Err(error) => return self.show_form(field, Some(error)),
         };
         let action = self.joining(end.as_ref().map(|end| end.time));
-        let until = end.map(|end| format!(" until {}", end.text)).unwrap_or_default();
+        let until = end.map_or_default(|end| format!(" until {}", end.text));
 
         // Not the action: a duration gives another date a moment later.
         let review = Review::of(&(self.group, self.member))?;

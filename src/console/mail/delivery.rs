@@ -107,7 +107,7 @@ impl DeliveryRow {
             class,
             state,
             at: Moment::new(at, now),
-            answer: mail.answer.as_ref().map(ToString::to_string).unwrap_or_default(),
+            answer: mail.answer.as_ref().map_or_default(ToString::to_string),
             can_retry: is_missing(mail),
         }
     }

@@ -98,7 +98,7 @@ const FIELDS: [&str; 12] = [
 impl Form {
     fn stored(rows: &View) -> Result<Self, Rejection> {
         let Some(server) = server::find(rows)? else { return Ok(Self::default()) };
-        let text = |label: Option<Label>| label.map(String::from).unwrap_or_default();
+        let text = |label: Option<Label>| label.map_or_default(String::from);
         let mut form = Self {
             url: server.url.into(),
             user: text(server.user),

@@ -114,7 +114,7 @@ impl Event {
         let kind = kind(t, &record.action).filter(|_| !is_about_other && !is_foreign);
         let (icon, text) = kind.unwrap_or(("log", t.other_activity));
         // Where others work is private, and an application redeems its code from its own server.
-        let origin = Some(&record.origin).filter(|_| is_own && record.action != "client.sign-in");
+        let origin = (is_own && record.action != "client.sign-in").then_some(&record.origin);
         Self {
             icon,
             text,

@@ -7,7 +7,7 @@ use super::{Me, Tab, When};
 use crate::api::Answer;
 use crate::api::openid::providers::identities::{Connection, connections};
 use crate::api::openid::texts::fill;
-use crate::api::openid::{has_password, icon_of, way_back};
+use crate::api::openid::{icon_of, way_back};
 use crate::domain::directory::ldap;
 use crate::domain::factor::{self, Factor, FactorKind, MAX_PASSKEYS, MAX_TOTP, Passkey, RememberedDevice};
 use crate::domain::federation::exclusive;
@@ -83,7 +83,7 @@ impl Protection {
         let passkeys = all.iter().filter(|factor| matches!(factor.kind, FactorKind::Passkey(_))).count();
         let phones = all.iter().filter_map(Factor::active_phone).count();
         let is_on = apps + passkeys + phones > 0 && factor::is_required(rows, account, &me.user, me.now)?;
-        let has_password = has_password(rows, account, me.user.id)?;
+        let has_password = ldap::has_any_password(rows, account, me.user.id)?;
         Ok(Self {
             is_on,
             has_password,

@@ -235,7 +235,7 @@ impl Source {
     }
 
     fn describe_group(self, group: &Group) -> Pick {
-        let about = group.description.as_ref().map(ToString::to_string).unwrap_or_default();
+        let about = group.description.as_ref().map_or_default(ToString::to_string);
         self.mark_kind("Group", Pick::new(group.id.to_string(), group.name.to_string(), about))
     }
 
@@ -256,7 +256,7 @@ impl Source {
         let about = if is_built_in_admin(role) {
             ABOUT_ADMIN.to_owned()
         } else {
-            role.description.as_ref().map(ToString::to_string).unwrap_or_default()
+            role.description.as_ref().map_or_default(ToString::to_string)
         };
         self.mark_kind("Role", Pick { about, ..Pick::of_role(&role.name) })
     }

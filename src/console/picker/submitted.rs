@@ -49,7 +49,7 @@ pub(crate) fn read_lines(page: &Page<'_>, name: &str) -> Result<String, Problem>
 /// The value of a picker whose field has one of these names.
 pub(crate) fn chosen(page: &Page<'_>, names: &[&str]) -> Result<String, Problem> {
     let mut pairs = query::all_pairs(&keep_last(page.call.form_text()?)).into_iter();
-    Ok(pairs.rfind(|(name, _)| names.contains(&name.as_str())).map(|(_, text)| text).unwrap_or_default())
+    Ok(pairs.rfind(|(name, _)| names.contains(&name.as_str())).map_or_default(|(_, text)| text))
 }
 
 #[cfg(test)]

@@ -94,7 +94,7 @@ pub(super) async fn create(page: &Page<'_>, kind: &str) -> Answer {
     } else {
         Ok(typed.clone())
     };
-    let left_out = values.as_ref().map(saml::describe_left_out).unwrap_or_default();
+    let left_out = values.as_ref().map_or_default(saml::describe_left_out);
     let parsed = match values.and_then(|values| parse(page, (kind, uid), &fields, &values, &defaults)) {
         Ok(parsed) => parsed,
         Err(rejected) => return show_new(page, kind, &typed, Some(&rejected)),

@@ -49,7 +49,7 @@ impl UnlinkedUsers {
                 provider.link == LinkPolicy::Never || link::resists_link(page.view, page.account, &user)?;
             listed.users.push(UnlinkedUser {
                 id: user.id,
-                email: user.email.map(String::from).unwrap_or_default(),
+                email: user.email.map_or_default(String::from),
                 is_locked_out: are_bound && needs_help,
             });
         }

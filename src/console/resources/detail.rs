@@ -71,7 +71,7 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     let id = target.id().unwrap_or_default();
 
     let registered = resource::find(view, account, &target)?.map(|row| row.value);
-    let parents = registered.as_ref().map(|found| found.parents.clone()).unwrap_or_default();
+    let parents = registered.as_ref().map_or_default(|found| found.parents.clone());
     let all_ancestors = resource::ancestors_of(view, account, &target)?;
     let warning = all_ancestors.is_none().then_some(NO_INHERITANCE);
     let mut ancestors = Vec::new();

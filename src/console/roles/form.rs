@@ -162,7 +162,7 @@ impl RoleForm {
         let mine = &content.permissions;
         self.theirs = Some(Theirs {
             at: Moment::new(role.updated_at, page.now()),
-            description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
+            description: role.description.as_ref().map_or_default(ToString::to_string),
             permissions: role.permissions.iter().map(|one| (one.clone(), mine.contains(one))).collect(),
             manages_other: delegation::of_role(permit.rows(), page.account, &role.name)? != content.manages,
         });
@@ -208,7 +208,7 @@ impl RoleInput {
         let [manages, manages_roles, manages_groups] = manages::texts(page, managed.as_ref())?;
         Ok(Self {
             name: role.name.to_string(),
-            description: role.description.as_ref().map(ToString::to_string).unwrap_or_default(),
+            description: role.description.as_ref().map_or_default(ToString::to_string),
             permissions: joined(&role.permissions, "\n"),
             manages,
             manages_roles,

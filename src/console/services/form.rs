@@ -92,7 +92,7 @@ fn errors_of(failure: &Failure) -> Option<Errors> {
         "You can only assign roles whose permissions you have yourself, and you lack {}.",
         quoted(lacking)
     );
-    Some(Errors::one("roles", why)).filter(|_| lacking != permission::WRITE_SERVICES)
+    (lacking != permission::WRITE_SERVICES).then(|| Errors::one("roles", why))
 }
 
 pub(super) async fn new_form(page: &Page<'_>) -> Answer {

@@ -244,9 +244,7 @@ impl Form<'_> {
         let stored = self.before.policy.demand.as_ref();
         let roles = match self.values.text("who") {
             "everybody" => Vec::new(),
-            "roles" => {
-                self.roles("roles", stored.map(|demand| demand.roles.as_slice()).unwrap_or_default(), page)?
-            }
+            "roles" => self.roles("roles", stored.map_or_default(|demand| demand.roles.as_slice()), page)?,
             _ => return Ok(SignInSetting::DemandNothing),
         };
         if roles.is_empty() && self.values.text("who") == "roles" {
@@ -260,7 +258,7 @@ impl Form<'_> {
             let why = "Passkeys do not work at this cluster’s URL, which is an IP address. To require MFA, allow authenticator apps.";
             return Err(self.error("totp", why));
         }
-        let grace = self.time("grace_days", DAY_S, stored.map(|demand| demand.grace).unwrap_or_default());
+        let grace = self.time("grace_days", DAY_S, stored.map_or_default(|demand| demand.grace));
         Ok(SignInSetting::Demand { roles, grace })
     }
 

@@ -87,7 +87,7 @@ impl Chart {
         }
         Self {
             title,
-            note: peak.map(|(sum, label)| format!("Peak: {} ({label})", grouped(sum))).unwrap_or_default(),
+            note: peak.map_or_default(|(sum, label)| format!("Peak: {} ({label})", grouped(sum))),
             legend: series.iter().filter(|_| series.len() > 1).map(|one| (one.class, one.label)).collect(),
             height,
             levels: levels(height, |level| short(level * step)),

@@ -100,7 +100,7 @@ fn set(about: &About<'_>, attributes: Attributes) -> Action {
 pub(super) async fn show_form(page: &Page<'_>) -> Answer {
     let about = About::new(page)?;
     let stored = attributes::find(page.view, page.account, about.user.id)?;
-    let (attributes, revision) = stored.map(|row| (row.value, row.revision)).unwrap_or_default();
+    let (attributes, revision) = stored.map_or_default(|row| (row.value, row.revision));
     page.show(&AttributesForm::new(&about, AttributeRows::stored(&attributes), revision)?)
 }
 
@@ -115,7 +115,7 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
         Saved::Done(done) => done,
         Saved::Conflict(rows) => {
             let stored = attributes::find(&rows, page.account, about.user.id)?;
-            let (theirs, newest) = stored.map(|row| (row.value, row.revision)).unwrap_or_default();
+            let (theirs, newest) = stored.map_or_default(|row| (row.value, row.revision));
             (form.revision, form.theirs) = (newest, Some(list_of(&theirs)));
             return page.conflict(&form);
         }

@@ -252,7 +252,7 @@ pub(super) async fn save(page: &Page<'_>) -> Answer {
         }
     };
 
-    let about_end = end.as_ref().map(EndChange::describe).unwrap_or_default();
+    let about_end = end.as_ref().map_or_default(EndChange::describe);
     let response = if let Some(address) = address {
         let text = format!(
             "Saved.{about_end} Your email address changes when you confirm {}.",

@@ -170,7 +170,7 @@ pub(super) async fn create(page: &Page<'_>) -> Answer {
         FirstPassword::Invited => "and gets an email to choose a password",
     };
     let expires_at = end.as_ref().map(|end| end.time);
-    let until = end.map(|end| format!(" The end date is {}.", end.text)).unwrap_or_default();
+    let until = end.map_or_default(|end| format!(" The end date is {}.", end.text));
     let newcomer = Newcomer { names, password, roles, groups, attributes, language, expires_at };
     match create_user(page, newcomer, &request).await {
         Ok((id, name)) => {
@@ -195,5 +195,5 @@ async fn create_user(
     let action = newcomer.action(page.app, page.account, id, request).await?;
     let done = page.submit(request, action).await?;
     let found = user::find(&done.view, page.account, id)?;
-    Ok((id, found.map(|row| called(&row.value)).unwrap_or_default()))
+    Ok((id, found.map_or_default(|row| called(&row.value))))
 }

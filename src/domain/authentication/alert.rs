@@ -208,7 +208,7 @@ pub fn list_open(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<
 }
 
 pub fn settings(rows: &dyn Read, account: AccountId) -> Result<AlertSettings, Rejection> {
-    Ok(tables::ALERT_SETTINGS.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::ALERT_SETTINGS.get(rows, account, &[])?.map_or_default(|row| row.value))
 }
 
 /// Returns whether the settings have changed.

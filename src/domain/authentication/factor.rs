@@ -60,7 +60,7 @@ pub use provider_mfa::required_provider;
 pub(crate) use recent::check_proof;
 pub use recent::{has_recent_factor, has_verified_factor};
 pub use recovery_codes::RecoveryCodes;
-pub use removal::removal;
+pub use removal::{is_only_way_in, removal};
 pub(crate) use removal::{revoke_all, revoke_imported, revoke_recovery_codes, revoke_since};
 pub use required::{is_on, is_required, is_required_because_of};
 pub(crate) use sensitive::is_new_email;

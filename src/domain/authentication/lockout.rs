@@ -160,7 +160,7 @@ const MAX_KNOWN: usize = 8;
 /// The recorded sign-in attempts of this user.
 pub fn find(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Attempts, Rejection> {
     let found = tables::ATTEMPTS.get(rows, account, user.uuid().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// Whether attempts from this origin are locked out at `now`.

@@ -169,7 +169,7 @@ impl SignInPolicy {
 
 /// The sign-in policy of the account.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<SignInPolicy, Rejection> {
-    Ok(tables::SIGN_IN.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::SIGN_IN.get(rows, account, &[])?.map_or_default(|row| row.value))
 }
 
 /// The setting `passkeys_enable_mfa`.

@@ -256,7 +256,7 @@ fn set(context: &mut Context<'_>, policy: &AccessPolicy) -> Result<Reply, Reject
     }
 
     let reply = if before.is_none() { Reply::Done } else { Reply::Changed(true) };
-    let mut deleted_clients = stored.map(|row| row.value.deleted_clients).unwrap_or_default();
+    let mut deleted_clients = stored.map_or_default(|row| row.value.deleted_clients);
     deleted_clients.retain(|deleted| !policy.applications.lists(&deleted.id));
     tables::ACCESS_POLICY.put(
         context.rows,

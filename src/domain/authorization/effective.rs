@@ -57,7 +57,7 @@ pub struct Grant {
 impl Grant {
     /// From a group of the principal up to the group that has the binding. Empty if the principal has it.
     pub fn through(&self) -> Vec<GroupId> {
-        self.group().map(|group| self.groups.path(group)).unwrap_or_default()
+        self.group().map_or_default(|group| self.groups.path(group))
     }
 
     /// The group that has the binding.

@@ -150,7 +150,7 @@ pub fn attributes_of(
     resource: &Target,
 ) -> Result<Attributes, Rejection> {
     let found = tables::REGISTERED_ATTRIBUTES.get(rows, account, resource.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// At most `limit` registered resources of a type whose ID follows `after`, ordered by ID.
@@ -195,10 +195,8 @@ pub fn children_of(
     limit: usize,
 ) -> Result<Vec<Target>, Rejection> {
     let head = parent.as_str().len() + 1;
-    let prefix = joined(
-        parent.as_str().as_bytes(),
-        kind.map(|kind| format!("{kind}/")).unwrap_or_default().as_bytes(),
-    );
+    let prefix =
+        joined(parent.as_str().as_bytes(), kind.map_or_default(|kind| format!("{kind}/")).as_bytes());
     let after = after.map(|after| child_key(parent, after));
     let page = tables::RESOURCE_CHILD.scan(rows, account, &prefix, after.as_deref(), limit)?;
     page.iter().map(|(key, _)| target_in(key.get(head..).unwrap_or_default())).collect()
@@ -230,7 +228,7 @@ fn walk_up(rows: &dyn Read, account: AccountId, parents: BTreeSet<Target>) -> Re
 }
 
 fn parents_of(rows: &dyn Read, account: AccountId, resource: &Target) -> Result<BTreeSet<Target>, Rejection> {
-    Ok(find(rows, account, resource)?.map(|row| row.value.parents).unwrap_or_default())
+    Ok(find(rows, account, resource)?.map_or_default(|row| row.value.parents))
 }
 
 /// Whether a registered resource names it as a parent.
@@ -257,7 +255,7 @@ fn set(
     }
 
     let created_at = before.as_ref().map_or(context.at, |before| before.created_at);
-    let former = before.map(|before| before.parents).unwrap_or_default();
+    let former = before.map_or_default(|before| before.parents);
     // Without a new parent, a resource that is past the limit can still be changed, and so be repaired.
     if !parents.is_subset(&former) {
         check_ancestors(rows, account, resource, parents)?;

@@ -67,7 +67,7 @@ mod tests {
 
     /// The encoded form of `levels` nested transactions.
     fn nested(levels: usize) -> Vec<u8> {
-        let one = postcard::to_stdvec(&Action::Transaction(vec![Action::Transaction(Vec::new())])).unwrap();
+        let one = postcard::to_vec(&Action::Transaction(vec![Action::Transaction(Vec::new())])).unwrap();
         let (level, innermost) = one.split_at(one.len() / 2);
         [level.repeat(levels - 1).as_slice(), innermost].concat()
     }
@@ -83,7 +83,7 @@ mod tests {
         let wrap =
             |action| Action::Hosted { page: crate::hosted::HostedPage::default(), action: Box::new(action) };
         let hosted = (0..MAX_LEVELS).fold(Action::Transaction(Vec::new()), |action, _| wrap(action));
-        assert!(postcard::from_bytes::<Action>(&postcard::to_stdvec(&hosted).unwrap()).is_err());
+        assert!(postcard::from_bytes::<Action>(&postcard::to_vec(&hosted).unwrap()).is_err());
         // The next command is decoded as usual.
         assert!(read(usize::from(MAX_LEVELS)).is_ok());
     }

@@ -447,7 +447,8 @@ const USUAL_BYTES: usize = 256;
 pub(crate) fn encode<V: Serialize>(value: &V) -> Result<Vec<u8>, Rejection> {
     let mut row = Vec::with_capacity(USUAL_BYTES);
     row.push(VERSION);
-    postcard::to_extend(value, row).map_err(|_| Rejection::Damaged)
+    postcard::to_extend(value, &mut row).map_err(|_| Rejection::Damaged)?;
+    Ok(row)
 }
 
 fn decode<V: DeserializeOwned>(row: RawRow<'_>) -> Result<Stored<V>, Rejection> {

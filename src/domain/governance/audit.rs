@@ -133,8 +133,8 @@ pub const MAX_OBSERVATIONS: usize = 256;
 impl Trail {
     pub(crate) const fn key(self) -> [u8; 1] {
         match self {
-            Self::Acts => [b'a'],
-            Self::Checks => [b'c'],
+            Self::Acts => *b"a",
+            Self::Checks => *b"c",
         }
     }
 
@@ -145,7 +145,7 @@ impl Trail {
 
 /// The two ends of a trail; zeros for an empty trail.
 pub fn head(rows: &dyn Read, account: AccountId, trail: Trail) -> Result<AuditHead, Rejection> {
-    Ok(tables::AUDIT_HEAD.get(rows, account, &trail.key())?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::AUDIT_HEAD.get(rows, account, &trail.key())?.map_or_default(|row| row.value))
 }
 
 /// At most `limit` records of a trail that follow `after`, oldest first. Only records that are rows.
@@ -512,7 +512,7 @@ pub(crate) fn described(action: &Action, reply: &Reply) -> (&'static str, String
         Action::AddSubjectKey { user, key } => ("user-key.create", format!("{}/{}", named(user), key.id)),
         Action::RevokeSubjectKey { user, key } => ("user-key.revoke", format!("{}/{key}", named(user))),
         Action::ShortenSubjectKey { user, key, .. } => ("user-key.shorten", format!("{}/{key}", named(user))),
-        _ => action.rule().map(|rule| rule.audit(reply)).unwrap_or_default(),
+        _ => action.rule().map_or_default(|rule| rule.audit(reply)),
     }
 }
 
@@ -592,7 +592,7 @@ fn detail_of(action: &Action) -> String {
     } else if let Action::OpenId(OpenIdCommand::OpenWorkload { workload, .. }) = action {
         return workload.describe();
     } else if let Action::OpenId(OpenIdCommand::RedeemCode(code)) = action {
-        code.redirect_uri.as_ref().map(RedirectUri::as_str).unwrap_or_default()
+        code.redirect_uri.as_ref().map_or_default(RedirectUri::as_str)
     } else {
         ""
     };

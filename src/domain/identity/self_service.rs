@@ -33,7 +33,7 @@ impl Default for SelfService {
 
 /// The settings of the account.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<SelfService, Rejection> {
-    Ok(tables::SELF_SERVICE.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::SELF_SERVICE.get(rows, account, &[])?.map_or_default(|row| row.value))
 }
 
 /// The settings as they apply to one principal. `is_withheld`: an access policy withholds its administrative rights.

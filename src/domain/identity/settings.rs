@@ -109,7 +109,7 @@ pub fn find(rows: &dyn Read, account: AccountId) -> Result<Option<Stored<Setting
 
 /// The account's settings, or the defaults.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<Settings, Rejection> {
-    Ok(find(rows, account)?.map(|row| row.value).unwrap_or_default())
+    Ok(find(rows, account)?.map_or_default(|row| row.value))
 }
 
 pub(crate) fn change(context: &mut Context<'_>, changes: &SettingsChanges) -> Result<Reply, Rejection> {

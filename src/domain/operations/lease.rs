@@ -149,7 +149,7 @@ impl Roster {
 }
 
 pub fn roster(rows: &dyn Read) -> Result<Roster, Rejection> {
-    Ok(tables::LEASE_ROSTER.get(rows, &[])?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::LEASE_ROSTER.get(rows, &[])?.map_or_default(|row| row.value))
 }
 
 /// The revision of the latest command that waits for the holders; 0 while there are none.

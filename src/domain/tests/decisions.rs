@@ -36,10 +36,10 @@ fn decide(rows: &mut MemoryRows, at: Timestamp, command: &Command) -> (Decision,
 
 fn hash(decision: &Decision, changed: &Before, rows: &MemoryRows) -> u32 {
     let mut hash = Sha256::new();
-    hash.update(postcard::to_stdvec(decision).unwrap());
+    hash.update(postcard::to_vec(decision).unwrap());
     for key in changed.keys() {
         let row = rows.rows.get(key).map(|row| (row.revision, &row.value));
-        hash.update(postcard::to_stdvec(&(key, row)).unwrap());
+        hash.update(postcard::to_vec(&(key, row)).unwrap());
     }
     u32::from_be_bytes(hash.finalize()[..4].try_into().unwrap())
 }

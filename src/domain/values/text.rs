@@ -63,35 +63,60 @@ macro_rules! text {
 text!(
     /// The name of a user or a service account; unique among the users, or the service accounts, of its account,
     /// without regard to case.
-    UserName, stored, "name", is_user_name, "a name has 1 to 128 of: letters, digits, and _ - . @ + : |"
+    UserName,
+    stored,
+    "name",
+    is_user_name,
+    "a name has 1 to 128 of: letters, digits, and _ - . @ + : |"
 );
 text!(
     /// An e-mail address, compared without regard to case. Only the syntax is checked; only a delivered mail shows
     /// that the address works.
-    Email, stored, "email", is_email, "an e-mail address has the form name@host, at most 254 bytes"
+    Email,
+    stored,
+    "email",
+    is_email,
+    "an e-mail address has the form name@host, at most 254 bytes"
 );
 text!(
     /// The name of a role; case-sensitive.
-    RoleName, parse, "role", is_role_name, "a role name has 1 to 64 of: letters, digits, and _ - . :"
+    RoleName,
+    parse,
+    "role",
+    is_role_name,
+    "a role name has 1 to 64 of: letters, digits, and _ - . :"
 );
 text!(
     /// A permission, also called a scope. A final `*` matches every ending.
-    Permission, parse, "permission", is_permission,
+    Permission,
+    parse,
+    "permission",
+    is_permission,
     "a permission has 1 to 128 of: letters, digits, and _ - . : /, and may end in *"
 );
 text!(
     /// The name of a network; case-sensitive.
-    NetworkName, parse, "name", is_plain_name,
+    NetworkName,
+    parse,
+    "name",
+    is_plain_name,
     "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
 );
 text!(
     /// The name of an access policy; case-sensitive.
-    PolicyName, parse, "name", is_plain_name,
+    PolicyName,
+    parse,
+    "name",
+    is_plain_name,
     "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
 );
 text!(
     /// A first or last name, a description or a label: displayed, never compared.
-    Label, parse, "text", is_label, "a text has at most 200 characters and no control characters"
+    Label,
+    parse,
+    "text",
+    is_label,
+    "a text has at most 200 characters and no control characters"
 );
 
 impl Email {

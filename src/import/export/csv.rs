@@ -57,11 +57,11 @@ impl Layout for Table {
             &spreadsheet::list(&user.groups),
             &spreadsheet::list(&user.roles),
             user.language.as_deref().unwrap_or_default(),
-            &user.created_at.map(time).unwrap_or_default(),
+            &user.created_at.map_or_default(time),
             hash.as_ref().ok().and_then(Option::as_deref).unwrap_or_default(),
             &notes.into_iter().flatten().collect::<Vec<_>>().join("; "),
             flag(user.loses_factor),
-            &user.end_dates.user.map(time).unwrap_or_default(),
+            &user.end_dates.user.map_or_default(time),
             &group_ends.unwrap_or_default(),
         ]);
         out.extend(line.bytes());

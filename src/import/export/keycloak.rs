@@ -239,6 +239,6 @@ fn attributes(json: Option<&str>) -> BTreeMap<String, Vec<String>> {
     let texts = |value: &Value| {
         value.as_array().map_or_else(|| vec![to_text(value)], |all| all.iter().map(to_text).collect())
     };
-    let members = json.and_then(|json| serde_json::from_str(json).ok()).map(object).unwrap_or_default();
+    let members = json.and_then(|json| serde_json::from_str(json).ok()).map_or_default(object);
     members.into_iter().map(|(key, value)| (key, texts(&value))).collect()
 }

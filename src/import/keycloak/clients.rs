@@ -480,6 +480,6 @@ impl<'r> Draft<'r> {
         if has_attributes {
             self.warn("claims_differ", SERVICE_CLAIMS);
         }
-        Some(service.map(|service| service.roles).unwrap_or_default())
+        Some(service.map_or_default(|service| service.roles))
     }
 }

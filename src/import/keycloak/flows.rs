@@ -143,7 +143,7 @@ impl Flows {
         let own = (!id.is_empty()).then(|| self.by_id.get(&id).unwrap_or(&missing));
         let roles = own.unwrap_or(&self.of_realm).find_admitting_roles();
         let mut access = Map::new();
-        let mut warnings = own.map(describe_steps).unwrap_or_default();
+        let mut warnings = own.map_or_default(describe_steps);
 
         if own
             .is_some_and(|flow| flow.has(Verdict::Unknown) || (flow.has(Verdict::Denied) && roles.is_none()))
@@ -161,7 +161,7 @@ impl Flows {
                 .push((CHANGED, format!("Its flow is imported as an access rule for the role `{names}`.")));
         }
 
-        let mut factor = own.map(Flow::find_strongest_factor).unwrap_or_default();
+        let mut factor = own.map_or_default(Flow::find_strongest_factor);
         for name in ["minimum.acr.value", "default.acr.values"] {
             if !["", "0", "1"].contains(&member_text(client.get("attributes"), name).as_str()) {
                 factor = factor.max(Factor::Any);

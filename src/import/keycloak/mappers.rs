@@ -55,7 +55,7 @@ impl Mapper {
         let Err(reason) = self.convert(format, within) else { return };
         let name = text::shorten(self.name.as_deref().unwrap_or(self.kind()));
         let code = if self.claim() == Some("sub") { "subject_changes" } else { "mapper_left_out" };
-        let claim = self.claim().map(|claim| format!(" for `{}`", text::shorten(claim))).unwrap_or_default();
+        let claim = self.claim().map_or_default(|claim| format!(" for `{}`", text::shorten(claim)));
         format.warnings.push((code, format!("The mapper `{name}`{claim} is left out: {reason}.")));
     }
 

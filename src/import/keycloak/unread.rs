@@ -45,11 +45,11 @@ pub(super) fn is_on(value: Option<Json<'_>>) -> bool {
 
 /// Empty if there is no such member.
 pub(super) fn member_text(object: Option<Json<'_>>, name: &str) -> String {
-    object.and_then(|object| object.get(name)).map(|value| value.to_text().into_owned()).unwrap_or_default()
+    object.and_then(|object| object.get(name)).map_or_default(|value| value.to_text().into_owned())
 }
 
 fn list_policies(realm: &Document<'_>) -> Vec<(&'static str, String)> {
-    let value = |name: &str| realm.get(name).map(Json::to_text).unwrap_or_default();
+    let value = |name: &str| realm.get(name).map_or_default(Json::to_text);
     let has_password_rules = value("passwordPolicy")
         .split(" and ")
         .any(|rule| !is_empty(rule) && !rule.trim().starts_with("hash"));

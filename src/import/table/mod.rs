@@ -266,7 +266,7 @@ fn no_header(source: &Source<'_>) -> Error {
 
 /// The name of a column in a spreadsheet: A, B, …, AA.
 pub(crate) fn column_name(index: usize) -> String {
-    let letter = (b'A'..=b'Z').nth(index % 26).map(char::from).unwrap_or_default();
+    let letter = (b'A'..=b'Z').nth(index % 26).map_or_default(char::from);
     if index < 26 { letter.to_string() } else { format!("{}{letter}", column_name(index / 26 - 1)) }
 }
 

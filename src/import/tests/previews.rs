@@ -17,7 +17,7 @@ fn fields(preview: &Preview) -> Vec<String> {
             "{}: {}{}",
             column.heading,
             choice.label,
-            choice.field.map(|name| format!(" ={name}")).unwrap_or_default()
+            choice.field.map_or_default(|name| format!(" ={name}"))
         )
     };
     preview.columns.iter().map(describe).collect()

@@ -56,7 +56,7 @@ impl Source {
     pub(crate) fn parse(&self) -> Result<Document<'_>, Error> {
         limits::check(&self.0)?;
         let options =
-            ParsingOptions { allow_dtd: false, nodes_limit: limits::MAX_NODES, entity_resolver: None };
+            ParsingOptions { allow_dtd: false, nodes_limit: limits::MAX_NODES, ..ParsingOptions::default() };
         let document = roxmltree::Document::parse_with_options(&self.0, options).map_err(|error| {
             if error == roxmltree::Error::NodesLimitReached {
                 Error::new(Rule::Limit, format!("The document has more than {} nodes.", limits::MAX_NODES))

@@ -260,7 +260,7 @@ fn put_request(of: ResourceType, path: String, mut object: Object, members_json:
 
 /// Lists the schemas that a resource uses, and keeps those of the application's own extensions.
 fn with_schemas(of: ResourceType, mut resource: Object) -> Value {
-    let listed = value::member(&resource, "schemas").map(value::items).unwrap_or_default();
+    let listed = value::member(&resource, "schemas").map_or_default(value::items);
     let is_ours = |urn: &str| urn == of.schema() || urn == schema::ENTERPRISE_USER;
     let mut schemas = vec![of.schema()];
     schemas.extend(value::member(&resource, schema::ENTERPRISE_USER).map(|_| schema::ENTERPRISE_USER));

@@ -153,12 +153,12 @@ impl Field {
 
     /// The texts that a resource of an application has for the attribute, without empty ones.
     pub(super) fn read(&self, resource: &Object) -> Vec<String> {
-        find(resource, &self.keys()).map(|found| self.list_texts(found)).unwrap_or_default()
+        find(resource, &self.keys()).map_or_default(|found| self.list_texts(found))
     }
 
     /// What [`Self::read`] returns once `text` is written.
     pub(super) fn expected_texts(&self, text: Option<&str>) -> Vec<String> {
-        text.map(|text| self.list_texts(&self.wrap(text))).unwrap_or_default()
+        text.map_or_default(|text| self.list_texts(&self.wrap(text)))
     }
 
     const fn core(attribute: &'static str, shape: Shape) -> Self {

@@ -271,7 +271,7 @@ fn listing(op: &str, users: &[String]) -> Value {
 }
 
 fn lists_group(user: &Object, group: &str) -> bool {
-    let groups = value::member(user, "groups").map(value::items).unwrap_or_default();
+    let groups = value::member(user, "groups").map_or_default(value::items);
     let mut direct = groups.iter().filter(|item| item.get("type").is_none_or(|kind| kind != "indirect"));
     direct.any(|item| item.get("value").and_then(to_text).as_deref() == Some(group))
 }

@@ -70,7 +70,7 @@ impl Page {
         let text = |name: &str| value::member(&body, name).and_then(to_text);
         let total: Option<usize> = text("totalResults").and_then(|total| total.parse().ok());
         let next_cursor = text("nextCursor").filter(|cursor| !cursor.is_empty());
-        let schemas = value::member(&body, "schemas").map(value::items).unwrap_or_default();
+        let schemas = value::member(&body, "schemas").map_or_default(value::items);
         let is_declared = schemas.iter().any(|urn| urn.as_str() == Some(LIST_RESPONSE));
 
         // A response with a cursor has no total, and one without results may have no `Resources`.

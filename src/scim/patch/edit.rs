@@ -83,7 +83,7 @@ impl Edit {
 
     fn change_list(&self, list: &mut Vec<Value>) -> Result<(), Error> {
         let sent = value::read(self.path.attribute, &self.value)?;
-        let sent = sent.as_ref().map(value::items).unwrap_or_default();
+        let sent = sent.as_ref().map_or_default(value::items);
         match self.op {
             Op::Replace => *list = sent.to_vec(),
             Op::Remove if self.value.is_null() => list.clear(),

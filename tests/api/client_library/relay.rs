@@ -135,7 +135,7 @@ impl State {
 
     fn loses_one(&self) -> bool {
         let order = Ordering::SeqCst;
-        let loses = self.to_lose.fetch_update(order, order, |left| left.checked_sub(1)).is_ok();
+        let loses = self.to_lose.try_update(order, order, |left| left.checked_sub(1)).is_ok();
         self.lost.fetch_add(usize::from(loses), order);
         loses
     }

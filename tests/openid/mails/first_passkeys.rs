@@ -50,6 +50,13 @@ async fn an_invitation_leads_from_a_passkey_to_the_application() {
     tab.open(&format!("/me/{}/security", account.id)).await.says("verification is on.</p>").says("Not set");
     assert!(post.letter(&email, "Your invitation").await.text.contains("App: Orders"));
 
+    let factors = format!("/oidc/{}/factors", account.id);
+    let (_, factor) = hidden(&tab.page).into_iter().find(|(name, _)| name == "factor").unwrap();
+    tab.go("POST", &factors, &[("step", "remove"), ("factor", &factor)]).await.says("You need this passkey");
+    tab.open(&format!("/oidc/{}/reset", account.id)).await.says(&format!("value=\"{email}\""));
+    let mails = account.ask(&post, 2, "GET", "/mail").await.is(200);
+    assert_eq!(mails.items().len(), 1, "her first recovery codes are no alarm: {}", mails.json);
+
     let asked = post.form(2, &format!("/oidc/{}/passkey", account.id), &[("flow", "")]).await.is(200).json;
     let signed = device.sign(&asked["publicKey"]).unwrap().to_string();
     let mut laptop = Tab::new(&post);

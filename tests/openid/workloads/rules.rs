@@ -20,7 +20,7 @@ fn list_bad_tokens(github: &Issuer, audience: &str) -> Vec<(&'static str, String
     let changed = |changes: Value| github.issue_with(audience, &changes);
     let claims = github.claims(audience);
     let encode = |part: &Value| URL_SAFE_NO_PAD.encode(part.to_string());
-    let public_key = EncodingKey::from_secret(github.jwks().to_string().as_bytes());
+    let public_key = EncodingKey::from_secret(github.jwks().to_string().as_bytes()).unwrap();
 
     let of_branch = changed(json!({"ref": "refs/heads/feature"}));
     let parts: Vec<&str> = of_branch.split('.').collect();

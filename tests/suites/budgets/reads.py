@@ -68,7 +68,7 @@ class Read:
     def method(self) -> str:
         return self.route.split()[0]
 
-    def list_tabs(self, response: Response) -> list["Read"]:
+    def list_tabs(self, response: Response) -> list[Read]:
         links = re.findall(rf'href="({re.escape(self.path)}\?tab=[\w-]+)"', response.body.decode(errors="replace"))
         return [replace(self, path=html.unescape(link)) for link in sorted(set(links))]
 

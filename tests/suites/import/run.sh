@@ -120,7 +120,7 @@ from_ldif() {
 }
 
 from_django() {
-  install_python_packages 'django==5.2.20' 'argon2-cffi==25.1.0' 'bcrypt==5.0.0'
+  install_python_packages 'django==6.1.4' 'argon2-cffi==25.1.0' 'bcrypt==5.1.0'
   "$venv/bin/python3" -B "$here/tests/suites/import/django_users.py" "$password" > django.json
   logins=(django-{pbkdf2_sha256,pbkdf2_sha1,argon2,bcrypt_sha256,bcrypt,scrypt,md5})
   check django 9 '{"administrator_not_copied":1}' django.json

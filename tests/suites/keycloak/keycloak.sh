@@ -4,17 +4,17 @@
 keycloak_version=26.7.3
 keycloak_home=$here/target/keycloak-$keycloak_version
 
-# Sets JAVA_HOME to Java 21 or later.
+# Sets JAVA_HOME to Java 25 or later.
 use_java() {
   local home
   for home in "${JAVA_HOME:-}" /usr/lib/jvm/*; do
-    if grep -qsE '^JAVA_VERSION="(2[1-9]|[3-9][0-9])' "$home/release"; then
+    if grep -qsE '^JAVA_VERSION="(2[5-9]|[3-9][0-9])' "$home/release"; then
       export JAVA_HOME=$home
       return
     fi
   done
-  from_conda openjdk=21
-  export JAVA_HOME=$here/target/openjdk-21/lib/jvm
+  from_conda openjdk=25
+  export JAVA_HOME=$here/target/openjdk-25/lib/jvm
 }
 
 # Call this before use_java: Maven needs the machine's own Java and its trusted certificates.

@@ -5,7 +5,7 @@
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 cd "$here"
-install_python_packages 'ruff==0.17.8' 'mypy==2.5.0'
+install_python_packages 'ruff==0.17.9' 'mypy==2.5.0'
 
 ruff_check() { git ls-files -z "${@:2}" | xargs -0 "$venv/bin/ruff" check --no-cache --force-exclude "$1"; }
 ruff_check --output-format=full '*.py' tests/run

@@ -30,7 +30,7 @@ class Tenant:
         self.token = ""
         self.token = self.call("POST", "/v1/sign-in", self.root)["access_token"]
 
-    def act_as(self, name: str) -> "Tenant":
+    def act_as(self, name: str) -> Tenant:
         other = copy.copy(self)
         other.token = ""
         other.token = other.call("POST", "sign-in", {"login": name, "password": PASSWORD})["access_token"]

@@ -24,13 +24,13 @@ need_kubernetes() { need etcd etcd=3.4.16; need kube-apiserver kubernetes-server
 for name in "${names[@]}"; do
   case $name in
     argo-cd) need_kubernetes; need argocd argocd-cli=3.4.3; need redis-server redis-server=8.8.0 ;;
-    authjs | express | oidc-client-ts) need npm nodejs=22 ;;
+    authjs | express | oidc-client-ts) need npm nodejs=26 ;;
     gitea) need gitea gitea=1.25.5 ;;
-    go) need go go-nocgo=1.26 ;;
+    go) need go go-nocgo=1.27 ;;
     kubernetes) need_kubernetes ;;
     minio) need minio minio-server=2025.01.20.14.49.07 ;;
     oauth2-proxy) need oauth2-proxy oauth2-proxy=7.15.1 ;;
-    spring-boot) need javac openjdk=17; need mvn maven=3.9 ;;
+    spring-boot) need javac openjdk=25; need mvn maven=3.10 ;;
     vault) need vault vault=2.0.1 ;;
   esac
 done

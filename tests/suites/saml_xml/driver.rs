@@ -51,7 +51,7 @@ fn read(xml: &str, key: &PrivateKey) -> Result<String, conclave_saml::Error> {
     };
     let incoming = Incoming::from_form(Form::new(Kind::Response, xml, ACS_URL, None).body().as_bytes())?;
     Ok(match sp::read_response(&incoming, &expected)? {
-        sp::Outcome::Success(assertion) => assertion.name_id.map(|name| name.value).unwrap_or_default(),
+        sp::Outcome::Success(assertion) => assertion.name_id.map_or_default(|name| name.value),
         other @ (sp::Outcome::Unsolicited | sp::Outcome::Failure { .. }) => format!("{other:?}"),
     })
 }

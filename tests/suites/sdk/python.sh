@@ -3,11 +3,11 @@
 #
 #   tests/suites/sdk/python.sh          all: ruff, mypy and all tests; then `oldest`
 #   tests/suites/sdk/python.sh quick    ruff, mypy, the unit tests, and the sample application while the leader is killed
-#   tests/suites/sdk/python.sh oldest   installs the last commit from its git URL, and tests it with the oldest Python and
+#   tests/suites/sdk/python.sh oldest   installs the last commit from its git URL, and tests it with the oldest
 #                                       libraries that pyproject.toml allows
 #   tests/suites/sdk/python.sh format   formats the sources
 #
-# Needs Python 3 with pip, OpenSSL, and micromamba for `oldest`. BIN=FILE selects the binary. PORT [18880] to PORT + 29, and
+# Needs Python 3.15 with pip, and OpenSSL. BIN=FILE selects the binary. PORT [18880] to PORT + 29, and
 # the ports 1000 above, must be free.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
@@ -31,7 +31,7 @@ check() {
 
 oldest() {
   local minimums
-  (from_conda python=3.10 && python3 -m venv "$work/oldest")
+  python3 -m venv "$work/oldest"
   mapfile -t minimums < <(grep -v '^requires' pyproject.toml | grep -oE '[][a-z-]+>=[0-9.]+' | sed 's/>=/==/')
   "$work/oldest/bin/pip" install --quiet --no-compile "git+file://$here#subdirectory=src/sdk/python" \
     "${minimums[@]}" pytest uvicorn gunicorn

@@ -25,7 +25,7 @@ class Account:
         self.token = ""
         self.token = self.write("POST", "/v1/sign-in", self.root)["access_token"]
 
-    def act_as(self, person: Person) -> "Account":
+    def act_as(self, person: Person) -> Account:
         other = copy.copy(self)
         other.token = ""
         other.token = other.write("POST", "sign-in", {"login": person.name, "password": person.password})["access_token"]

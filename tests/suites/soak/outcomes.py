@@ -3,9 +3,6 @@
 import threading
 import time
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 # A quorum exists throughout the run, so nothing may stay unavailable for this long.
 PATIENCE_S = 60
@@ -33,7 +30,7 @@ def require(condition: object, message: str) -> None:
         raise Violation(message)
 
 
-def retry(attempt: Callable[[], T], patience_s: float = PATIENCE_S) -> T:
+def retry[T](attempt: Callable[[], T], patience_s: float = PATIENCE_S) -> T:
     """Repeats the attempt until its outcome is known."""
     deadline = time.monotonic() + patience_s
     while True:

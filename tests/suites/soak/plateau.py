@@ -7,9 +7,6 @@ so the trend leaves out the size of that file, and the drop at its end, which wo
 from dataclasses import dataclass
 from itertools import combinations
 from statistics import median
-from typing import TypeVar
-
-T = TypeVar("T")
 
 MB = 1_000_000
 # A node keeps replaced rows for an hour, such as the heads of the audit log. Only then is the data level.
@@ -66,5 +63,5 @@ def find_slope(samples: list[Usage]) -> float:
     )
 
 
-def split_evenly(items: list[T], parts: int) -> list[list[T]]:
+def split_evenly[T](items: list[T], parts: int) -> list[list[T]]:
     return [items[len(items) * part // parts : len(items) * (part + 1) // parts] for part in range(parts)]

@@ -23,7 +23,7 @@ class Response:
     headers: http.client.HTTPMessage
     text: str
 
-    def expect(self, *statuses: int) -> "Response":
+    def expect(self, *statuses: int) -> Response:
         require(self.status in statuses, f"{self.request}: status {self.status}, not one of {statuses}: {self.excerpt}")
         return self
 

@@ -9,7 +9,7 @@ cd "$here"
 if [ "$*" != quick ]; then
   scripts/supply.sh
   scripts/supply.sh sbom > target/sbom.json
-  install_python_packages 'cyclonedx-python-lib[json-validation]==11.12.0'
+  install_python_packages 'cyclonedx-python-lib[json-validation]==11.14.0'
   "$venv/bin/python" -B tests/suites/supply/validate_sbom.py target/sbom.json
 fi
 python3 -B -m unittest discover -s scripts/supply

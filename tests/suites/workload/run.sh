@@ -8,7 +8,7 @@ set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 use_binary
 first_port=${PORT:-17030}
-install_python_packages 'PyYAML==6.0.3'
+install_python_packages 'PyYAML==6.0.5'
 use_conda etcd etcd=3.4.16
 use_conda kube-apiserver kubernetes-server=1.34.3
 use_conda kubectl kubernetes-client=1.34.3

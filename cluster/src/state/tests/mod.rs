@@ -82,7 +82,7 @@ fn request(number: u64) -> RequestId {
 }
 
 fn proposal(number: u64, command: &Command) -> Proposal {
-    let command = Bytes::from(postcard::to_stdvec(command).unwrap());
+    let command = Bytes::from(postcard::to_vec(command).unwrap());
     Proposal { request: request(number), fingerprint: 7, command }
 }
 

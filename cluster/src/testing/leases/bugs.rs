@@ -36,7 +36,7 @@ impl Scene {
         let leader = lease_to_all(&world).await;
         let holder = world.node(HOLDER).unwrap();
         let proposal = draw_proposal(&random, Bytes::from_static(b"put revoked yes"));
-        let revocation = Bytes::from(postcard::to_stdvec(&proposal).unwrap());
+        let revocation = Bytes::from(postcard::to_vec(&proposal).unwrap());
         Self { world, random, bug, leader, holder, revocation }
     }
 

@@ -15,7 +15,7 @@ pub(crate) enum LeaseCommand {
 
 impl LeaseCommand {
     pub(crate) fn encode(self) -> Bytes {
-        Bytes::from([PREFIX, postcard::to_stdvec(&self).unwrap().as_slice()].concat())
+        Bytes::from([PREFIX, postcard::to_vec(&self).unwrap().as_slice()].concat())
     }
 
     pub(crate) fn decode(command: &[u8]) -> Option<Self> {
@@ -29,7 +29,7 @@ impl LeaseCommand {
             Self::Change(change) => roster.apply(change, revision),
         };
 
-        rows.put(ROSTER, &postcard::to_stdvec(&roster).unwrap());
+        rows.put(ROSTER, &postcard::to_vec(&roster).unwrap());
         mark_waiting(revision, rows);
         Verdict { reply: Bytes::new(), keep, is_idempotent: false }
     }
@@ -37,7 +37,7 @@ impl LeaseCommand {
 
 pub(crate) fn mark_waiting(revision: u64, rows: &mut Transaction<'_>) {
     if !load_roster(rows).holders.is_empty() {
-        rows.put(WAITING, &postcard::to_stdvec(&revision).unwrap());
+        rows.put(WAITING, &postcard::to_vec(&revision).unwrap());
     }
 }
 

@@ -180,8 +180,7 @@ fn read_parts<'c>(
             // Only a deletion reaches into other sections, where it removes references.
             continue;
         }
-        let listed =
-            content.map(|content| document::read_section(kind, content, mistakes)).unwrap_or_default();
+        let listed = content.map_or_default(|content| document::read_section(kind, content, mistakes));
         parts.push(Part { kind, stored: live.entries(kind)?, listed });
     }
     Ok(parts)

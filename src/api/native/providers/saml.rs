@@ -55,7 +55,7 @@ impl ProviderRequest {
     /// What is left out of the metadata, unless the request has its own certificates.
     pub fn list_warnings(&self) -> Vec<String> {
         let used = self.metadata.as_deref().filter(|_| self.certificates.is_none());
-        used.map(ProviderMetadata::list_warnings).unwrap_or_default()
+        used.map_or_default(ProviderMetadata::list_warnings)
     }
 }
 

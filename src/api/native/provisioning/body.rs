@@ -184,7 +184,7 @@ fn parse_groups(
         return Err(Rejection::invalid("groups", &format!("must have at most {MAX_GROUPS} entries")).into());
     }
 
-    let listed = provisioning::find(rows, account, client)?.map(|row| row.value.groups).unwrap_or_default();
+    let listed = provisioning::find(rows, account, client)?.map_or_default(|row| row.value.groups);
     let names = Names { rows, account, me: None };
     let resolve = |text: &String| {
         let listed_id = text.parse::<GroupId>().ok().filter(|id| listed.contains(id));

@@ -121,8 +121,8 @@ const ask = async (button, mediation) => {
   for (const field of fields) field.remove();
 };
 
-// The errors of browsers if the user has cancelled, or already knows why it does not work.
-const SETTLED = ["AbortError", "InvalidStateError", "NotAllowedError"];
+// The errors of browsers if the user has cancelled.
+const SETTLED = ["AbortError", "NotAllowedError"];
 
 const press = async (button) => {
   const error = button.nextElementSibling;
@@ -131,6 +131,8 @@ const press = async (button) => {
   try {
     await ask(button);
   } catch (why) {
+    error.dataset.failed ??= error.textContent;
+    error.textContent = why.name === "InvalidStateError" ? error.dataset.exists : error.dataset.failed;
     error.hidden = SETTLED.includes(why.name);
   } finally {
     button.disabled = false;

@@ -124,7 +124,7 @@ fn prompt_of(visit: &Visit<'_>, pending: &PendingRequest) -> Result<Prompt, Prob
             let asked: Parameters = query::parse(Some(&rest)).unwrap_or_default();
             if let Some(uri) = &asked.request_uri {
                 let pushed = visit.api.app.pushed_request(&visit.view, visit.account, uri)?;
-                return Ok(pushed.as_ref().map(of_request).unwrap_or_default());
+                return Ok(pushed.as_ref().map_or_default(of_request));
             }
             Prompt {
                 is_login: asked

@@ -117,7 +117,7 @@ fn format_row(named: NamedRequest) -> String {
         independence,
         ..
     } = named;
-    let time = |at: Option<Timestamp>| at.map(|at| rfc3339(LogTime(at.0))).unwrap_or_default();
+    let time = |at: Option<Timestamp>| at.map_or_default(|at| rfc3339(LogTime(at.0)));
 
     let cells: [String; COLUMNS.len()] = [
         request.reference.id.to_string(),
@@ -130,7 +130,7 @@ fn format_row(named: NamedRequest) -> String {
         request.reason,
         request.duration.seconds().to_string(),
         time(Some(request.created_at)),
-        decided_by.as_ref().map(|by| by.principal.to_string()).unwrap_or_default(),
+        decided_by.as_ref().map_or_default(|by| by.principal.to_string()),
         decided_by.and_then(|by| by.login).unwrap_or_default(),
         time(request.decided_at),
         request.comment,

@@ -311,7 +311,7 @@ fn format_time(at: Timestamp) -> String {
 }
 
 fn or_empty(value: Option<impl ToString>) -> String {
-    value.map(|value| value.to_string()).unwrap_or_default()
+    value.map_or_default(|value| value.to_string())
 }
 
 #[cfg(test)]

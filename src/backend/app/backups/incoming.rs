@@ -85,7 +85,7 @@ pub(super) fn read_account<R: Read>(
     }
     send(to, Chunk::Rows(part))?;
 
-    let switches = switches.map(SavedSwitches::into_rows).unwrap_or_default();
+    let switches = switches.map_or_default(SavedSwitches::into_rows);
     for part in switches.chunks(SWITCHES_PER_PART) {
         send(to, Chunk::Rows(part.to_vec()))?;
     }

@@ -70,7 +70,7 @@ impl Narrator<'_> {
     fn summarize(&self, question: Question<'_>, decision: Decision) -> Result<String, Rejection> {
         let name = self.name_principal(question.principal)?;
         let permission = question.permission;
-        let place = question.resource.map(|resource| format!(" on “{resource}”")).unwrap_or_default();
+        let place = question.resource.map_or_default(|resource| format!(" on “{resource}”"));
         Ok(match decision {
             Decision::Root => format!("“{name}” is the root user, who has all permissions."),
             Decision::Granted => format!("“{name}” has {permission}{place}."),
@@ -118,7 +118,7 @@ impl Narrator<'_> {
     fn describe_grant(&self, grant: &Grant) -> Result<String, Rejection> {
         let key = &grant.binding.key;
         let group = grant.group().map(|id| self.name_group(id)).transpose()?;
-        let holder = group.map(|name| format!(" of the group “{name}”")).unwrap_or_default();
+        let holder = group.map_or_default(|name| format!(" of the group “{name}”"));
         let place = if key.on.is_all() { String::new() } else { format!(" on “{}”", key.on) };
         Ok(format!("The role {}{holder}{place}", key.role))
     }

@@ -247,7 +247,7 @@ impl App {
         let told = members.iter().filter_map(|member| member.report.as_ref().ok());
         let told: Vec<(u64, &str)> = told.map(|report| (report.revision, report.digest.as_str())).collect();
         let states = judge::of_states(&told);
-        let zones = seen.as_ref().map(|seen| Seen::zones(seen, &status)).unwrap_or_default();
+        let zones = seen.as_ref().map_or_default(|seen| Seen::zones(seen, &status));
         let tolerance = seen.map(|seen| tolerance(&seen));
         let at = Timestamp(self.cluster.now().0);
         Ok(Overview { at, tolerance, backup: memory.backup, states, members, zones })

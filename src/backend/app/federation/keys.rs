@@ -194,7 +194,7 @@ mod tests {
         };
         assert_eq!(set.verify(&sign(0, "a")).unwrap().unwrap().claims, claims);
         assert!(set.verify(&sign(1, "a")).unwrap().is_none() && set.verify(&sign(0, "b")).unwrap().is_none());
-        let hmac = encode(&Header::default(), &claims, &EncodingKey::from_secret(b"a")).unwrap();
+        let hmac = encode(&Header::default(), &claims, &EncodingKey::from_secret(b"a").unwrap()).unwrap();
         for token in [hmac.as_str(), "eyJhbGciOiJub25lIn0.e30.", "a.b.c", ""] {
             assert!(set.verify(token).is_err(), "{token}");
         }

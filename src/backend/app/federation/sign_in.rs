@@ -133,7 +133,7 @@ impl App {
             Err(fault) => return self.fail_callback(account, provider, attempt, &fault, request).await,
         };
 
-        let groups = claim.map(|claim| claim.read(&exchanged.claims)).unwrap_or_default();
+        let groups = claim.map_or_default(|claim| claim.read(&exchanged.claims));
         let claims = Claims { provider, oauth, json: &exchanged.claims, groups: &groups.values };
         let view = self.cluster.view();
         let assertion = match claims.assertion(response.user.as_deref(), self.now(&view), self.ahead(&view)) {

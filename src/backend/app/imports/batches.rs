@@ -54,7 +54,7 @@ fn share_id_prefix(records: &mut [DetailedRecord]) {
 impl Batches {
     /// Returns `false` for a record that no command has room for.
     pub(super) fn push(&mut self, record: &DetailedRecord, unhashed: Option<Password>) -> bool {
-        let Some(bytes) = postcard::to_stdvec(record).ok().filter(|bytes| bytes.len() <= MAX_BYTES) else {
+        let Some(bytes) = postcard::to_vec(record).ok().filter(|bytes| bytes.len() <= MAX_BYTES) else {
             return false;
         };
         let memberships = if let Entry::User(user) | Entry::UpdatedUser(user, None, _) = &record.record.entry

@@ -247,7 +247,7 @@ impl Screen<'_> {
                 value.as_ref().and_then(|value| self.repetitions.first_seen(*kind, value))
             {
                 let other = self.new.files.get(usize::from(file)).filter(|_| file != user.position.file);
-                let place = other.map(|(name, _)| format!(" of {name}")).unwrap_or_default();
+                let place = other.map_or_default(|(name, _)| format!(" of {name}"));
                 return Some((
                     code,
                     format!("Line {line}{place} has the same {noun}. Only that line is imported."),

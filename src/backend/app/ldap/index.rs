@@ -111,8 +111,8 @@ impl Column {
     }
 
     fn replace(&mut self, before: Option<&Source>, after: Option<&Source>) {
-        let before = before.map(|source| source.list_keys(self.attribute)).unwrap_or_default();
-        let after = after.map(|source| source.list_keys(self.attribute)).unwrap_or_default();
+        let before = before.map_or_default(|source| source.list_keys(self.attribute));
+        let after = after.map_or_default(|source| source.list_keys(self.attribute));
 
         for key in before.iter().filter(|key| !after.contains(key)) {
             self.keys.remove(key);

@@ -290,7 +290,7 @@ impl Running {
                 }
             }
 
-            let logins = self.members.take().map(|members| members.logins).unwrap_or_default();
+            let logins = self.members.take().map_or_default(|members| members.logins);
             entry.write(out, self.id, &self.selection, &logins)?;
             self.position.sent += 1;
         }

@@ -244,7 +244,7 @@ impl Connection {
                 Response::Reference(_) => {}
                 Response::SearchDone(result) => {
                     let next = Page::find(&controls).map_err(|error| Step::Search.fault(error))?;
-                    return Ok((result, next.map(|next| next.cookie).unwrap_or_default()));
+                    return Ok((result, next.map_or_default(|next| next.cookie)));
                 }
                 Response::Bind(_)
                 | Response::Compare(_)

@@ -115,13 +115,13 @@ impl Server<'_> {
     pub(super) async fn read_policy(&mut self, dn: &str, state: &PasswordState) -> Result<Policy, Fault> {
         let Some(domain) = domain_of(dn) else { return Ok(Policy::default()) };
         let found = self.read_entry(&domain, &OF_DOMAIN).await?;
-        let of_domain = found.map(|entry| Policy::read(&entry, OF_DOMAIN)).unwrap_or_default();
+        let of_domain = found.map_or_default(|entry| Policy::read(&entry, OF_DOMAIN));
         let Some(pso) = &state.pso else { return Ok(of_domain) };
 
         // Ordinary accounts may not see it. As a base it would be an error then, and in a filter it is just no match.
         let filter = Filter::equal("distinguishedName", pso.as_str());
         let found = self.read_one(Search::new(&domain, Scope::Subtree, filter, &OF_PSO)).await?;
-        let own = found.map(|entry| Policy::read(&entry, OF_PSO)).unwrap_or_default();
+        let own = found.map_or_default(|entry| Policy::read(&entry, OF_PSO));
         Ok(Policy { domain_lockout: of_domain.lockout, ..own })
     }
 

@@ -68,7 +68,7 @@ impl Server<'_> {
                 let domain = self.read_entry(&users_root, &[VECTOR]).await?;
                 let vector = domain.as_ref().and_then(|domain| domain.values(VECTOR).first());
                 // A clone of a controller has its ID too, but other changes under the same numbers.
-                let mut received = vector.map(|bytes| parse_vector(bytes)).unwrap_or_default();
+                let mut received = vector.map_or_default(|bytes| parse_vector(bytes));
                 received.retain(|counter| counter.origin != database);
                 (received, Vec::from_iter(usn.map(|number| Counter { origin: database, number })))
             }

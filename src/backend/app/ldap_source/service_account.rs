@@ -70,7 +70,7 @@ impl App {
         url: &LdapUrl,
         purpose: Purpose,
     ) -> Result<(), Error> {
-        let dn = provider.ldap().map(|ldap| ldap.bind_dn.as_str()).unwrap_or_default();
+        let dn = provider.ldap().map_or_default(|ldap| ldap.bind_dn.as_str());
         if dn.is_empty() {
             return Ok(());
         }

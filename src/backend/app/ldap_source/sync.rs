@@ -235,7 +235,7 @@ impl Run<'_> {
         if let Some(skip) = skip {
             let account = self.account;
             let found = self.writer.read(|rows| user::find(rows, account, id))?;
-            self.report_skip(&found.map(|row| row.value.login()).unwrap_or_default(), &skip);
+            self.report_skip(&found.map_or_default(|row| row.value.login()), &skip);
         }
         Ok(())
     }

@@ -224,7 +224,7 @@ impl App {
         let Some(token) = response.access_token.filter(|token| is_ok && is_printable(token.expose())) else {
             let said =
                 secrets.redact(format!("HTTP {status} {} {}", response.error, response.error_description));
-            return Err(super::one_line(&said).map(String::from).unwrap_or_default());
+            return Err(super::one_line(&said).map_or_default(String::from));
         };
         if let Some(new) = response.refresh_token.filter(|new| is_printable(new.expose()))
             && secrets.refresh_token.is_some()

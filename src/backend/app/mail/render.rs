@@ -17,6 +17,7 @@ use super::{details, device, preview};
 use crate::app::openid::IssuerUrls;
 use crate::app::{App, Failure, links};
 use crate::auth::mail_link::LinkName;
+use crate::domain::directory::ldap;
 use crate::domain::factor::{self, FactorKind, Passkey};
 use crate::domain::hosted::{self, WayBack};
 use crate::domain::mail::link::{self, Purpose};
@@ -229,7 +230,8 @@ impl App {
             return Ok(Some(Button { label, address: self.address_of(rows, issuer, account, name)?, until }));
         }
         let way_back = mail.user.map(|user| hosted::of_user(rows, account, user)).transpose()?.flatten();
-        let address = Secret::new(own_page(issuer, mail, way_back.as_ref()));
+        let has_password = mail.user.map_or(Ok(true), |user| ldap::has_any_password(rows, account, user))?;
+        let address = Secret::new(own_page(issuer, mail, way_back.as_ref(), has_password));
         Ok(Some(Button { label, address, until: String::new() }))
     }
 
@@ -321,7 +323,7 @@ fn write(texts: &Texts, line: &str, values: &[(&str, &str)]) -> String {
 }
 
 /// The URL for the button of a notice. It leads to a page of ours, and has no secret.
-fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> String {
+fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>, has_password: bool) -> String {
     if mail.content == Content::Notice(Notice::WebhookFails) {
         format!("{}/webhooks", issuer.endpoints.replacen("/oidc/", "/console/", 1))
     } else if mail.content == Content::Notice(Notice::PoliciesSuspended) {
@@ -356,9 +358,13 @@ fn own_page(issuer: &IssuerUrls, mail: &Mail, way_back: Option<&WayBack>) -> Str
         format!("{}/sign-in?ui_locales={language}{}", issuer.endpoints, crate::app::hosted::query(way_back))
     } else if mail.content == Content::Notice(Notice::ApprovalGranted) {
         issuer.endpoints.replacen("/oidc/", "/me/", 1)
-    } else if let Content::Notice(
-        Notice::FactorsReset | Notice::RequiredFactorsReset | Notice::FactorRemovedByAdministrator(_),
-    ) = mail.content
+    } else if !has_password
+        || matches!(
+            mail.content,
+            Content::Notice(
+                Notice::FactorsReset | Notice::RequiredFactorsReset | Notice::FactorRemovedByAdministrator(_),
+            )
+        )
     {
         format!("{}/factors", issuer.endpoints)
     } else {

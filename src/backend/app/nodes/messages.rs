@@ -278,7 +278,7 @@ const VERSION: u8 = 1;
 
 /// Encodes a message. Encoding into a vector does not fail.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    postcard::to_extend(value, vec![VERSION]).unwrap_or_default()
+    postcard::to_vec(&(VERSION, value)).unwrap_or_default()
 }
 
 /// Decodes a message.

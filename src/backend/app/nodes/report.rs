@@ -54,7 +54,7 @@ impl App {
             revision: status.revision,
             digest: format!("{:032x}", status.digest),
             certificate_expires_ms: certificate.as_ref().map_or(0, |own| own.not_after.0),
-            certificate_serial: certificate.map(|own| own.serial).unwrap_or_default(),
+            certificate_serial: certificate.map_or_default(|own| own.serial),
             sync_us: (syncs.count > 0).then(|| u64::try_from(syncs.last.as_micros()).unwrap_or(u64::MAX)),
             disk_free_bytes: usage.and_then(|usage| usage.free_bytes),
             open_files: open_files(),

@@ -79,10 +79,11 @@ impl Waiting {
     /// Adds an observation; returns whether it is now the account's turn because of it.
     pub(super) fn add(&mut self, account: AccountId, mut observation: Observation) -> bool {
         let count = std::mem::replace(&mut observation.count, 0);
+        let mut key = Vec::with_capacity(USUAL_BYTES);
         // An observation that cannot be encoded could not be stored either.
-        let Ok(key) = postcard::to_extend(&observation, Vec::with_capacity(USUAL_BYTES)) else {
+        if postcard::to_extend(&observation, &mut key).is_err() {
             return false;
-        };
+        }
         let seen = self.accounts.entry(account).or_default();
         if let Some(equal) = seen.queue(&observation).known.get_mut(&*key) {
             equal.count = equal.count.saturating_add(count);

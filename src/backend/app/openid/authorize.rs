@@ -390,11 +390,11 @@ mod tests {
 
     #[test]
     fn releases_with_and_without_demands_read_the_requests_of_each_other() {
-        let old = postcard::to_stdvec(&asked()).unwrap();
+        let old = postcard::to_vec(&asked()).unwrap();
         assert_eq!(postcard::from_bytes::<SealedRequest>(&old).unwrap().authorization, asked());
 
         let new =
-            postcard::to_stdvec(&SealedRequest { authorization: asked(), demands: Some(Demands::default()) })
+            postcard::to_vec(&SealedRequest { authorization: asked(), demands: Some(Demands::default()) })
                 .unwrap();
         assert_eq!(postcard::from_bytes::<AuthorizationRequest>(&new).unwrap(), asked());
     }

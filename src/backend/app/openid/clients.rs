@@ -397,8 +397,7 @@ pub(super) fn with_always_scopes(
     requested: &str,
 ) -> Result<String, Rejection> {
     let always = options::integration(view, account, &client.row.id)?.always_scopes;
-    let of_format =
-        keycloak::of(view, account, &client.row.id)?.map(|format| format.scopes).unwrap_or_default();
+    let of_format = keycloak::of(view, account, &client.row.id)?.map_or_default(|format| format.scopes);
     let standard = of_format.iter().map(Label::as_str).filter(|scope| SCOPES.contains(scope));
     Ok(std::iter::once(requested)
         .chain(always.iter().map(Permission::as_str))

@@ -325,8 +325,8 @@ impl App {
         }
         let text = self.openid.documents.lately(&(account, name.to_owned()));
         let document = text.and_then(|text| serde_json::from_str::<Document>(&text).ok());
-        let keys = document.as_ref().map(Document::keys).unwrap_or_default();
-        let uris = document.map(|document| document.redirect_uris).unwrap_or_default();
+        let keys = document.as_ref().map_or_default(Document::keys);
+        let uris = document.map_or_default(|document| document.redirect_uris);
         let schemes = &settings.redirect_schemes;
         let uris = uris.iter().filter_map(|uri| RedirectUri::parse_with(uri, schemes).ok()).collect();
         let row = self_made(id, label, uris, keys == ClientKeys::None);

@@ -190,7 +190,7 @@ impl AuthorizationRequest {
             let settings = application::of(view, account, &client.row.id)?;
             let (name, id) = (client.row.name.to_string(), client.row.id.to_string());
             let fault = Fault::UnknownRedirectUri { asked: self.to.uri.clone(), name, id, cause: None };
-            return Ok(Some(fault).filter(|_| !settings.is_some_and(|saml| saml.has_acs_url(&self.to.uri))));
+            return Ok(settings.is_none_or(|saml| !saml.has_acs_url(&self.to.uri)).then_some(fault));
         }
         let is_callback =
             self.is_of_proxy() && proxy::is_callback(view, account, &client.row.id, &self.to.uri)?;

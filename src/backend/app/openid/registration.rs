@@ -252,7 +252,7 @@ mod tests {
             is_public: true,
             details: None,
         };
-        let bytes = postcard::to_stdvec(&registration).unwrap();
+        let bytes = postcard::to_vec(&registration).unwrap();
         assert_eq!(bytes, b"\x03App\x01\x14https://a.example/cb\x02\x00\x02\x01");
         assert_eq!(postcard::from_bytes::<Registration>(&bytes).unwrap(), registration);
     }

@@ -353,12 +353,12 @@ impl App {
             return Ok(Err(OAuthError("invalid_target", "At most 10 resources can be requested at once.")));
         }
         let settings = settings::of(view, account)?;
-        let base = self.openid_base(view)?.map(|base| base.address.to_string()).unwrap_or_default();
+        let base = self.openid_base(view)?.map_or_default(|base| base.address.to_string());
         let mut known: Vec<Label> = Vec::new();
         for asked in resources {
             let resource = if let Some(owner) = resource::owner_of(view, account, asked)? {
                 // A token for an issuer itself is one without a resource.
-                Some(owner.resource).filter(|_| !is_issuer(asked, &base))
+                (!is_issuer(asked, &base)).then_some(owner.resource)
             } else {
                 let is_foreign = settings.takes_any_resource && !asked.starts_with(&base) && is_web(asked);
                 Label::parse(asked).ok().filter(|_| is_foreign)

@@ -292,7 +292,7 @@ impl App {
             who: session.principal,
             client: &own.client,
             resources: &own.resources,
-            assurance: shown.as_deref().map(Assurance::of).unwrap_or_default(),
+            assurance: shown.as_deref().map_or_default(Assurance::of),
             addresses: given.moved_to.unwrap_or(terms.addresses),
             authenticated: Authenticated::At(own.authenticated_at),
             now: at,

@@ -176,7 +176,7 @@ impl ProvisioningPreview {
         self.is_whole = reader.cursor.is_whole();
         if !self.is_whole {
             let count = reader.cursor.count();
-            let cause = reader.interruption.map(|cause| format!(" {}", cause.detail)).unwrap_or_default();
+            let cause = reader.interruption.map_or_default(|cause| format!(" {}", cause.detail));
             self.warnings.push(format!(
                 "The list of the application's accounts is incomplete ({count} read), so more may be orphaned or held.{cause}"
             ));

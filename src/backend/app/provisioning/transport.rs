@@ -82,7 +82,7 @@ impl HttpTransport {
             },
             url: format!("{}{}", self.url, request.path),
             headers,
-            body: request.encode_body().map(Bytes::from).unwrap_or_default(),
+            body: request.encode_body().map_or_default(Bytes::from),
             max_bytes: request.max_bytes,
             // Each PATCH of the client states a result, so a second one changes nothing.
             is_idempotent: request.method != Method::Post,

@@ -290,7 +290,7 @@ impl From<Rejection> for Halt {
 fn count_fitting(entries: &[Entry<UserId, UserLink>]) -> usize {
     let mut bytes = 0;
     let fitting = entries.iter().take(MAX_ENTRIES).take_while(|entry| {
-        bytes += postcard::to_extend(*entry, Vec::new()).map_or(0, |encoded| encoded.len());
+        bytes += postcard::serialized_size(*entry).unwrap_or(0);
         bytes <= MAX_RECORD_BYTES
     });
     fitting.count().max(1)

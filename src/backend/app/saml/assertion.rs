@@ -199,7 +199,7 @@ impl App {
         let attributes = merge_attributes(&application.attributes(view, &principal, &[Factor::Password])?);
         let response = Response {
             header: Header { id: "_response", issuer: &application.issuer, now },
-            acs_url: settings.acs_urls.first().map(RedirectUri::as_str).unwrap_or_default(),
+            acs_url: settings.acs_urls.first().map_or_default(RedirectUri::as_str),
             in_response_to: None,
             relay_state: None,
         };

@@ -98,7 +98,7 @@ impl ServiceProvider {
 
 /// A stored certificate as PEM; empty if it is damaged.
 pub fn pem(certificate: &Certificate) -> String {
-    parse(certificate).map(|parsed| parsed.pem()).unwrap_or_default()
+    parse(certificate).map_or_default(|parsed| parsed.pem())
 }
 
 impl App {

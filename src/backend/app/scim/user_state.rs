@@ -55,7 +55,7 @@ pub(super) fn state_of(
     wanted: &Object,
     active: Active,
 ) -> Result<UserState, ScimFailure> {
-    let shown = before.map(resource_of).unwrap_or_default();
+    let shown = before.map_or_default(resource_of);
     let name = |field: &str| text(wanted, field).map(|text| ExternalName::parse(field, text)).transpose();
     let label = |part: &str| {
         let text = wanted.get("name").and_then(|name| name.get(part)?.as_str());
@@ -108,7 +108,7 @@ fn attributes(
     wanted: &Object,
     active: Active,
 ) -> Result<Attributes, ScimFailure> {
-    let old = before.map(stored).unwrap_or_default();
+    let old = before.map_or_default(stored);
     let mut new = old.clone();
     for name in resource::profile_names() {
         let value = stored_form(wanted, name);
@@ -120,7 +120,7 @@ fn attributes(
         set(&mut new, ACTIVE_REMOVED, (active == Active::Removed).then_some(Value::Bool(true)));
     }
     if new == old {
-        return Ok(before.map(|view| view.attributes.clone()).unwrap_or_default());
+        return Ok(before.map_or_default(|view| view.attributes.clone()));
     }
     encode(new)
 }

@@ -89,7 +89,7 @@ fn of_policy(event: &str, detail: PolicyDetail<'_>, application: &str) -> (&'sta
         "requires phr" => "requires a passkey for".to_owned(),
         other => format!("{other} for"),
     };
-    let counted = address.map(|one| format!(" The IP address that counts is {one}.")).unwrap_or_default();
+    let counted = address.map_or_default(|one| format!(" The IP address that counts is {one}."));
 
     let sentence = format!("access policy {policy} {effect} {target}.{counted}");
     if event == REPORTED {

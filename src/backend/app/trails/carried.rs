@@ -139,7 +139,7 @@ impl App {
 /// Why this node writes no backup now, and which node can, according to the status of all nodes.
 fn still_copying(lacks: usize, statuses: &BTreeMap<u64, Option<TrailStatus>>) -> String {
     let whole = statuses.iter().find(|(_, status)| status.is_some_and(|status| status.lacks == 0));
-    let elsewhere = whole.map(|(node, _)| format!("save the backup on node {node}, or ")).unwrap_or_default();
+    let elsewhere = whole.map_or_default(|(node, _)| format!("save the backup on node {node}, or "));
     format!("this node is still copying {lacks} audit archive files: {elsewhere}try again later")
 }
 
@@ -180,7 +180,7 @@ fn file_of(
     let wanted = extent.first_of(number)..=extent.released.sequence.min((number + 1) * RECORDS);
     let mut bytes = files.bytes(number)?.unwrap_or_default();
     if BlockHead::read(&bytes).is_none_or(|head| (head.first..=head.last) != wanted) {
-        let mut records = Block::decode(files.chain(), &bytes).map(|block| block.records).unwrap_or_default();
+        let mut records = Block::decode(files.chain(), &bytes).map_or_default(|block| block.records);
         records.retain(|record| wanted.contains(&record.sequence));
         if !is_lost && records.len() != wanted.clone().count() {
             let (first, last) = (wanted.start(), wanted.end());

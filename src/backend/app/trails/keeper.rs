@@ -289,7 +289,7 @@ fn last_over(
     });
     // The next file may have expired in part.
     for number in numbers.into_iter().take(over + 1).rev().take(2) {
-        let records = files.read(number)?.map(|block| block.records).unwrap_or_default();
+        let records = files.read(number)?.map_or_default(|block| block.records);
         let kept = records.into_iter().filter(|record| record.sequence >= head.first);
         let last = kept.take_while(|record| is_done(record.sequence, record.at)).last();
         if last.is_some() {

@@ -268,12 +268,12 @@ impl Trails {
 
     /// The blocks of a trail that this node cannot get from any member now.
     pub(super) fn unobtainable(&self, chain: Chain) -> BTreeSet<u64> {
-        self.known().get(chain).map(|known| &known.lost | &known.silent).unwrap_or_default()
+        self.known().get(chain).map_or_default(|known| &known.lost | &known.silent)
     }
 
     /// The lost blocks of a trail.
     pub(super) fn lost(&self, chain: Chain) -> BTreeSet<u64> {
-        self.known().get(chain).map(|known| known.lost.clone()).unwrap_or_default()
+        self.known().get(chain).map_or_default(|known| known.lost.clone())
     }
 
     /// Notes that another member has that block.

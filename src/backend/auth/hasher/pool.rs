@@ -69,7 +69,7 @@ impl Pool {
     }
 
     pub(super) fn stats(&self) -> HasherStats {
-        self.0.lock().as_ref().map(Queue::stats).unwrap_or_default()
+        self.0.lock().as_ref().map_or_default(Queue::stats)
     }
 }
 

@@ -84,5 +84,5 @@ pub(in crate::applications) async fn recent_checks(
     });
     let found =
         reading.await.inspect_err(|error| tracing::info!(%error, event, "recent records are left out"));
-    Ok(Some(found.map(|found| found.records).unwrap_or_default()))
+    Ok(Some(found.map_or_default(|found| found.records)))
 }

@@ -59,7 +59,7 @@ impl MappingForm {
         let here = page_of(page.account, &client.value.id);
         let tab = protocol.tab().name();
         let verb = if position.is_some() { "Edit" } else { "Add" };
-        let query = position.map(|at| format!("?edit={at}")).unwrap_or_default();
+        let query = position.map_or_default(|at| format!("?edit={at}"));
 
         Ok(Self {
             frame: Frame::new(page, Section::Applications, format!("{verb} {}", protocol.noun()))?,

@@ -129,7 +129,7 @@ impl MappingInput {
         let last = all_pairs(&crate::picker::keep_last(form));
         let text = |field: &str| {
             let found = last.iter().find(|(name, _)| name == field);
-            found.map(|(_, text)| text.trim().to_owned()).unwrap_or_default()
+            found.map_or_default(|(_, text)| text.trim().to_owned())
         };
         Self {
             name: text("name"),

@@ -56,8 +56,8 @@ pub(super) async fn show(page: &Page<'_>) -> Answer {
     let found = target.find_settings(page)?;
     let stored = found.as_ref().map(|row| &row.value);
     let input = Input {
-        profile: stored.map(|stored| stored.profile).unwrap_or_default().name().to_owned(),
-        url: stored.map(|stored| stored.url.to_string()).unwrap_or_default(),
+        profile: stored.map_or_default(|stored| stored.profile).name().to_owned(),
+        url: stored.map_or_default(|stored| stored.url.to_string()),
         token: None,
         rejects_duplicates: stored
             .is_some_and(|stored| provisioning::rejects_duplicates(&target.rows, page.account, stored.id)),
@@ -155,12 +155,12 @@ impl ProvisioningForm {
         let token = self.errors.check("token", token);
         let groups = self.groups.resolve_among_all(page)?.map(|mut groups| {
             // The form lists them by name, and another order would count as a change.
-            let listed = stored.map(|stored| stored.groups.as_slice()).unwrap_or_default();
+            let listed = stored.map_or_default(|stored| stored.groups.as_slice());
             groups.sort_by_cached_key(|id| listed.iter().position(|one| one == id).unwrap_or(usize::MAX));
             groups
         });
         let attributes =
-            self.attributes.resolve(stored.map(|stored| stored.attributes.as_slice()).unwrap_or_default());
+            self.attributes.resolve(stored.map_or_default(|stored| stored.attributes.as_slice()));
 
         let is_valid = profile.is_some() && url.is_some() && groups.is_some() && attributes.is_some();
         let changes = ProvisioningChanges { url, token: None, profile, state: None, groups, attributes };

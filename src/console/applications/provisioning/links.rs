@@ -226,7 +226,7 @@ const fn texts_of(state: LinkState) -> (&'static str, &'static str) {
 }
 
 fn url_of(here: &str, state: Option<LinkState>) -> String {
-    let filter = state.map(|state| format!("&state={}", state.name())).unwrap_or_default();
+    let filter = state.map_or_default(|state| format!("&state={}", state.name()));
     format!("{here}?tab=provisioning{filter}")
 }
 

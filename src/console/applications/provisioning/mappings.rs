@@ -80,7 +80,7 @@ impl MappingRows {
     /// The name of each attribute, and its source in words.
     pub(super) fn describe(mappings: &[AttributeMapping]) -> Vec<(String, String)> {
         let describe = |row: Row| {
-            let label = row.source().map(|(label, _)| label).unwrap_or_default();
+            let label = row.source().map_or_default(|(label, _)| label);
             let source = if row.value.is_empty() {
                 label.to_owned()
             } else {
@@ -115,7 +115,7 @@ impl Row {
             (CONSTANT, serde_json::from_str(json).unwrap_or_else(|_| json.clone()))
         } else {
             let found = SOURCES.into_iter().find(|(.., source)| source.as_ref() == Some(&mapping.source));
-            (found.map(|(from, ..)| from).unwrap_or_default(), String::new())
+            (found.map_or_default(|(from, ..)| from), String::new())
         };
         Self { name: mapping.name.to_string(), from: from.to_owned(), value }
     }

@@ -89,7 +89,7 @@ pub(super) async fn import(page: &Page<'_>) -> Answer {
     let provider = existing(page, &page.permit()?)?.value;
     let (typed, stored) = (Values::typed(&FIELDS, page.call.form_text()?), values_of(&provider)?);
     let parsed = with_metadata(page, &typed).await;
-    let left_out = parsed.as_ref().map(describe_left_out).unwrap_or_default();
+    let left_out = parsed.as_ref().map_or_default(describe_left_out);
     let parsed = match parsed
         .and_then(|values| parse(page, (provider.kind(), provider.uid), &FIELDS, &values, &stored))
     {

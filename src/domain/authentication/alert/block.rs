@@ -29,6 +29,11 @@ pub fn parse_address(text: &str) -> Result<IpAddr, Rejection> {
     address.map_err(|_| Rejection::invalid("address", "must be one IP address, such as 203.0.113.7"))
 }
 
+/// Whether a block of `blocked` applies to `other`.
+pub fn covers(blocked: IpAddr, other: IpAddr) -> bool {
+    network_of(blocked) == network_of(other)
+}
+
 pub fn find(
     rows: &dyn Read,
     account: AccountId,
@@ -70,7 +75,7 @@ pub fn list(rows: &dyn Read, account: AccountId, now: Timestamp) -> Result<Vec<B
 /// A block that exists starts anew.
 pub(super) fn add(context: &mut Context<'_>, address: IpAddr) -> Result<Reply, Rejection> {
     let network = network_of(address);
-    if address_of(context.origin).is_some_and(|own| network_of(own) == network) {
+    if address_of(context.origin).is_some_and(|own| covers(address, own)) {
         let rule =
             "your own request comes from this IP address. If every alert names it, set `trusted_proxies`";
         return Err(Rejection::invalid("address", rule));

@@ -270,7 +270,7 @@ pub(super) fn behind(
 ) -> Result<AuthorSet, Rejection> {
     match principal {
         Principal::User(user) => {
-            Ok(authors_of(rows, account, user)?.as_ref().map(Authors::to_set).unwrap_or_default())
+            Ok(authors_of(rows, account, user)?.as_ref().map_or_default(Authors::to_set))
         }
         Principal::Service(service) => machine::authors_of_service(rows, account, service, now),
         Principal::Subject(_) => Ok(AuthorSet::default()),
@@ -287,7 +287,7 @@ pub(crate) fn list_able_to_sign_in(
     let Principal::User(user) = principal else { return behind(rows, account, principal, now) };
 
     let authors = authors_of(rows, account, user)?.filter(Authors::may_know_credential);
-    Ok(authors.as_ref().map(Authors::to_set).unwrap_or_default())
+    Ok(authors.as_ref().map_or_default(Authors::to_set))
 }
 
 /// The principal, and whoever is known to have set one of its credentials, or one of the application that has the session.

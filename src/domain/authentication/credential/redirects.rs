@@ -39,8 +39,8 @@ pub(crate) fn find_changes(diff: &Diff<'_>) -> Result<Vec<RedirectChange>, Rejec
     let mut keys: BTreeSet<_> =
         diff.of(&tables::CLIENT_PREFIXES)?.into_iter().map(|change| change.key).collect();
     for change in diff.of(&tables::OPENID_CLIENT)? {
-        let before = change.before.map(|client| client.redirect_uris).unwrap_or_default();
-        let after = change.after.map(|client| client.redirect_uris).unwrap_or_default();
+        let before = change.before.map_or_default(|client| client.redirect_uris);
+        let after = change.after.map_or_default(|client| client.redirect_uris);
         if before != after {
             keys.insert(change.key);
         }
@@ -119,7 +119,7 @@ pub(super) fn list_targets(
     account: AccountId,
     id: &ClientId,
 ) -> Result<BTreeSet<RedirectTarget>, Rejection> {
-    let uris = client::find(rows, account, id)?.map(|row| row.value.redirect_uris).unwrap_or_default();
+    let uris = client::find(rows, account, id)?.map_or_default(|row| row.value.redirect_uris);
     let prefixes = prefix::of(rows, account, id)?.redirect;
 
     let exact = uris.into_iter().map(|uri| RedirectTarget { uri, is_prefix: false });
@@ -128,7 +128,7 @@ pub(super) fn list_targets(
 
 fn read_stored(rows: &dyn Read, account: AccountId, id: &ClientId) -> Result<RedirectAuthors, Rejection> {
     let stored = tables::REDIRECT_AUTHORS.get(rows, account, id.as_str().as_bytes())?;
-    Ok(stored.map(|row| row.value).unwrap_or_default())
+    Ok(stored.map_or_default(|row| row.value))
 }
 
 fn store(context: &mut Context<'_>, id: &ClientId, authors: &RedirectAuthors) -> Result<(), Rejection> {

@@ -48,7 +48,7 @@ impl<'a> SshKey<'a> {
 
 /// The valid keys, each once.
 pub(crate) fn list(attributes: &Attributes) -> Vec<SshKey<'_>> {
-    let items = attributes.member(KEY).map(attributes::items).unwrap_or_default();
+    let items = attributes.member(KEY).map_or_default(attributes::items);
 
     let mut keys = Vec::new();
     for key in items.into_iter().filter_map(SshKey::parse) {
@@ -96,7 +96,7 @@ pub(crate) fn drop_revoked(
 }
 
 fn retain(attributes: &Attributes, keeps: impl Fn(&SshKey<'_>) -> bool) -> Result<Attributes, Rejection> {
-    let mut items = attributes.member(KEY).map(attributes::items).unwrap_or_default();
+    let mut items = attributes.member(KEY).map_or_default(attributes::items);
     items.retain(|item| SshKey::parse(item).is_none_or(|key| keeps(&key)));
 
     let rest = (!items.is_empty()).then(|| format!("[{}]", items.join(",")));

@@ -71,7 +71,7 @@ pub fn failed_attempts(
     user: UserId,
 ) -> Result<FailedAttempts, Rejection> {
     let found = tables::FAILED_CODES.get(rows, account, user.uuid().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// Whether a password that matched at `proven_at` no longer counts as first step: it is too old, or a lockout began since

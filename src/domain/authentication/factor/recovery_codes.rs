@@ -46,7 +46,8 @@ pub(super) fn renew(context: &mut Context<'_>, user: UserId, id: FactorId) -> Re
     }
 
     // The factor has had its notice, and there are no old codes to warn of.
-    let comes_with_factor = context.level >= level::FIRST_RECOVERY_CODES && are_awaited(context, user)?;
+    let comes_with_factor = (context.level >= level::FIRST_RECOVERY_CODES && are_awaited(context, user)?)
+        || (context.level >= level::FIRST_PASSKEYS && has_just_joined(context, user)?);
     forget(context, user)?;
     if !comes_with_factor {
         notify(context, user, Notice::NewRecoveryCodes)?;
@@ -67,14 +68,24 @@ pub(super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
 /// check for the factor is enough.
 pub(super) fn are_awaited(context: &Context<'_>, user: UserId) -> Result<bool, Rejection> {
     let factors = list(context.rows, context.account, user)?;
-    let is_new = |factor: &Factor| context.at <= factor.created_at.plus(CONFIRM_WITHIN).plus(RECENT_FOR);
     if factors.iter().any(Factor::is_recovery_codes) {
         return Ok(false);
     }
     if context.level < level::STEP_UP {
-        return Ok(factors.iter().any(is_new));
+        return Ok(factors.iter().any(|factor| is_new(context, factor)));
     }
     let Some(own) = context.caller.session() else { return Ok(false) };
     let added = added_in(context.rows, context.account, user, own)?;
-    Ok(added.is_some_and(|factor| !factor.is_waiting() && is_new(&factor)))
+    Ok(added.is_some_and(|factor| !factor.is_waiting() && is_new(context, &factor)))
+}
+
+/// Whether the user has nothing but a new passkey. A link adds that before any session exists.
+fn has_just_joined(context: &Context<'_>, user: UserId) -> Result<bool, Rejection> {
+    let factors = list(context.rows, context.account, user)?;
+    let has_only_passkey = matches!(factors.as_slice(), [only] if only.is_passkey() && is_new(context, only));
+    Ok(has_only_passkey && crate::user::find_password(context.rows, context.account, user)?.is_none())
+}
+
+fn is_new(context: &Context<'_>, factor: &Factor) -> bool {
+    context.at <= factor.created_at.plus(CONFIRM_WITHIN).plus(RECENT_FOR)
 }

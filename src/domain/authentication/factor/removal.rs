@@ -26,6 +26,7 @@ pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> R
     if context.level >= level::FIRST_PASSKEYS
         && matches!(context.caller, Caller::SignedIn { principal, .. } if *principal == Principal::User(user))
         && is_only_way_in(context.rows, context.account, user, &factor)?
+        && !can_reset_password(context, user)?
     {
         return Err(Rejection::LastCredential);
     }
@@ -52,8 +53,8 @@ pub(super) fn remove(context: &mut Context<'_>, user: UserId, id: FactorId) -> R
     Ok(Reply::Done)
 }
 
-/// Whether the user could neither sign in nor choose a password without this factor.
-fn is_only_way_in(
+/// Whether the user could not sign in without this factor, until she has chosen a password.
+pub fn is_only_way_in(
     rows: &dyn Read,
     account: AccountId,
     id: UserId,
@@ -66,9 +67,13 @@ fn is_only_way_in(
     let has_another = user::find_password(rows, account, id)?.is_some()
         || crate::password_source::is_waiting(rows, account, id)
         || usable(rows, account, id)?.iter().any(|other| other.is_passkey() && other.id != factor.id)
-        || !identity::of_user(rows, account, id)?.is_empty()
-        || (mail::is_configured(rows)? && user::existing(rows, account, id)?.email.is_some());
+        || !identity::of_user(rows, account, id)?.is_empty();
     Ok(!has_another)
+}
+
+fn can_reset_password(context: &Context<'_>, id: UserId) -> Result<bool, Rejection> {
+    Ok(mail::is_configured(context.rows)?
+        && user::existing(context.rows, context.account, id)?.email.is_some())
 }
 
 /// Removes an app that the source of an import has revoked. If MFA is required of the user, it stays so.

@@ -55,7 +55,7 @@ fn releases_resource(
     id: &ClientId,
     settings: &[ClientSetting],
 ) -> Result<bool, Rejection> {
-    let owned = client::find(rows, account, id)?.map(|row| row.value.resources).unwrap_or_default();
+    let owned = client::find(rows, account, id)?.map_or_default(|row| row.value.resources);
     Ok(settings.iter().any(|setting| {
         matches!(setting, ClientSetting::Resources(kept) if owned.iter().any(|one| !kept.contains(one)))
     }))

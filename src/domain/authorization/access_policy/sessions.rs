@@ -109,7 +109,7 @@ pub(crate) fn terms_of_target(
     key: &TargetKey,
 ) -> Result<SignInTerms, Rejection> {
     let row = tables::SIGN_IN_TERMS.get(rows, account, &target_key(key))?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 /// Call this after the target is stored. Both rows expire together.

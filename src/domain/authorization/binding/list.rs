@@ -71,7 +71,7 @@ fn memberships(
             Some(key(Principal::from_key(bytes.get(head.len()..)?)?, role.clone()))
         });
     }
-    let head = filter.grantee.map(|grantee| grantee.key()).unwrap_or_default();
+    let head = filter.grantee.map_or_default(|grantee| grantee.key());
     let after = after.and_then(|after| Some(membership::key(&after.member()?, &after.role)));
     search.run(&tables::MEMBERSHIP, &head, after, |bytes| {
         let principal = Principal::from_key(bytes.get(..Principal::KEY_BYTES)?)?;

@@ -49,9 +49,9 @@ impl GroupRight {
         match self {
             Self::Nesting(outer) => Ok(nested::children_of(rows, account, *outer)?.into_iter().collect()),
             Self::Activation(target) => settings::list_activating(rows, account, *target),
-            Self::Exemption(name) => Ok(access_policy::find(rows, account, name)?
-                .map(|row| row.value.except_groups)
-                .unwrap_or_default()),
+            Self::Exemption(name) => {
+                Ok(access_policy::find(rows, account, name)?.map_or_default(|row| row.value.except_groups))
+            }
         }
     }
 

@@ -142,7 +142,7 @@ impl<'r> Tracer<'r> {
     pub fn find_path(&self, goal: &PathGoal) -> Result<Option<Path>, Rejection> {
         let mut path = None;
         self.visit_endings(goal, &mut |group, ending| {
-            let chain = group.map(|group| self.graph.reached.path(group)).unwrap_or_default();
+            let chain = group.map_or_default(|group| self.graph.reached.path(group));
             path = Some(self.read_path(&chain, ending)?);
             Err(Interruption::Enough)
         })?;

@@ -164,7 +164,7 @@ mod tests {
     fn a_stored_tag_has_the_bytes_of_its_keys() {
         for (number, bytes) in [(0x10, &[0x10][..]), (0x80, &[0x80]), (0xff, &[0xff]), (0x102, &[0xfe, 1, 2])]
         {
-            let stored = postcard::to_stdvec(&(TableTag(number), 7_u8)).unwrap();
+            let stored = postcard::to_vec(&(TableTag(number), 7_u8)).unwrap();
 
             assert_eq!(stored, [bytes, &[7]].concat());
             assert_eq!(postcard::from_bytes(&stored), Ok((TableTag(number), 7_u8)));

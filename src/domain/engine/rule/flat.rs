@@ -133,6 +133,6 @@ pub(super) fn effects(action: &Action) -> Vec<Effect<'_>> {
         Action::ChangeSettings(_) => vec![Effect::Changes(Audited::Settings)],
         Action::ChangeSignIn(_) => vec![Effect::Changes(Audited::SignInSettings)],
         Action::FinishRestore(_) => vec![Effect::Restores],
-        _ => action.rule().map(Rule::effects).unwrap_or_default(),
+        _ => action.rule().map_or_default(Rule::effects),
     }
 }

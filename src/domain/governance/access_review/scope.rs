@@ -227,13 +227,13 @@ impl ScopeWalk<'_> {
 
     fn read_name(&self, reviewed: &Reviewed) -> Result<String, Rejection> {
         Ok(match reviewed {
-            Reviewed::Group(id) => group::find(self.rows, self.account, *id)?
-                .map(|row| row.value.name.to_string())
-                .unwrap_or_default(),
+            Reviewed::Group(id) => {
+                group::find(self.rows, self.account, *id)?.map_or_default(|row| row.value.name.to_string())
+            }
             Reviewed::Role(name) => name.to_string(),
-            Reviewed::Application(id) | Reviewed::Everyone(id) => client::find(self.rows, self.account, id)?
-                .map(|row| row.value.name.to_string())
-                .unwrap_or_default(),
+            Reviewed::Application(id) | Reviewed::Everyone(id) => {
+                client::find(self.rows, self.account, id)?.map_or_default(|row| row.value.name.to_string())
+            }
             Reviewed::Operator => "cluster operator".to_owned(),
         })
     }

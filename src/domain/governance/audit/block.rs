@@ -115,7 +115,9 @@ impl Block {
             let fields = (at, revision, by, origin, action, target, success, detail, count);
             // Every record was already encoded as a row. If the encoding fails here, the block cannot be decoded later, so
             // the error is noticed.
-            plain = postcard::to_extend(&fields, plain).unwrap_or_default();
+            if postcard::to_extend(&fields, &mut plain).is_err() {
+                plain.clear();
+            }
         }
         let (first, last) = (self.first(), self.last());
         let count = u32::try_from(self.records.len()).unwrap_or_default();

@@ -26,7 +26,10 @@ impl Chain {
     /// The bytes whose SHA-256 is the record's hash.
     pub fn hashed(self, record: &AuditRecord) -> Vec<u8> {
         // If the encoding failed, the result would differ from every stored hash, and the error would be noticed.
-        let encoded = |plain: &AuditRecord| postcard::to_extend(plain, self.head()).unwrap_or_default();
+        let encoded = |plain: &AuditRecord| {
+            let mut bytes = self.head();
+            postcard::to_extend(plain, &mut bytes).map_or_default(|()| bytes)
+        };
         // New records have no hash yet, and need no copy.
         if record.hash == [0; 32] {
             encoded(record)

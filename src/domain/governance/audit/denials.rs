@@ -46,7 +46,7 @@ pub fn is_denial(action: &str, target: &str, success: bool) -> bool {
 
 /// The two ends of the log; zeros if it is empty.
 pub fn head(rows: &dyn Read, account: AccountId) -> Result<AuditHead, Rejection> {
-    Ok(tables::AUDIT_HEAD.get(rows, account, HEAD)?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::AUDIT_HEAD.get(rows, account, HEAD)?.map_or_default(|row| row.value))
 }
 
 /// Copies a new record of the trail of checks, if it is a denial.

@@ -39,7 +39,7 @@ impl Files {
         for more in new.chunk_by(|one, next| number_of(one.sequence) == number_of(next.sequence)) {
             let name = name_of(account, trail, number_of(more[0].sequence));
             let stored = self.read(chain, number_of(more[0].sequence));
-            let mut records = stored.map(|block| block.records).unwrap_or_default();
+            let mut records = stored.map_or_default(|block| block.records);
             records.retain(|record| record.sequence < more[0].sequence);
             // If the stored records do not connect to the rows, their retention had already ended.
             if records.last().is_some_and(|last| last.hash != more[0].previous) {

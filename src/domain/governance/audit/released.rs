@@ -58,7 +58,7 @@ pub const MAX_RELEASED: u64 = 1_024;
 
 /// The last record of the trail that was removed from the rows.
 pub fn released(rows: &dyn Read, account: AccountId, trail: Trail) -> Result<Released, Rejection> {
-    Ok(tables::AUDIT_RELEASED.get(rows, account, &trail.key())?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::AUDIT_RELEASED.get(rows, account, &trail.key())?.map_or_default(|row| row.value))
 }
 
 impl Rule for TrailCommand {

@@ -20,7 +20,7 @@ pub struct OffboardingNotes {
 
 pub(super) fn of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<OffboardingNotes, Rejection> {
     let row = tables::OFFBOARDING_NOTES.get(rows, account, user.uuid().as_bytes())?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 pub(super) fn edit(

@@ -35,7 +35,7 @@ pub(super) fn find(
     client: &ClientId,
 ) -> Result<RemoteAccounts, Rejection> {
     let row = tables::REMOTE_ACCOUNTS.get(rows, account, &uses::key(user, client))?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 /// Copies what a link says into the rows that outlive it.

@@ -139,7 +139,7 @@ pub fn find(
 
 /// The attributes of a user; an empty object if there are none.
 pub fn of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Attributes, Rejection> {
-    Ok(find(rows, account, user)?.map(|row| row.value).unwrap_or_default())
+    Ok(find(rows, account, user)?.map_or_default(|row| row.value))
 }
 
 /// The attributes of the first users by ID, up to about `max_bytes`, and whether those are all.

@@ -75,7 +75,7 @@ pub struct NoPlace;
 impl Place {
     /// The position of a user.
     pub fn of(user: &User) -> Self {
-        let email = || Self::Email(user.email.as_ref().map(Email::folded).unwrap_or_default());
+        let email = || Self::Email(user.email.as_ref().map_or_default(Email::folded));
         user.name.as_ref().map_or_else(email, |name| Self::Name(name.folded()))
     }
 }

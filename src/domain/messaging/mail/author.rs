@@ -103,7 +103,7 @@ pub(crate) fn read_non_operators(
     link: ItemId,
 ) -> Result<AuthorSet, Rejection> {
     let stored = tables::LINK_CO_AUTHORS.get(rows, account, &non_operators_key(link))?;
-    Ok(stored.map(|row| row.value).unwrap_or_default())
+    Ok(stored.map_or_default(|row| row.value))
 }
 
 /// Deletes the author of a link whose mail is deleted.

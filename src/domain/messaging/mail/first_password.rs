@@ -48,6 +48,10 @@ pub fn is_first_credential(
         return Ok(false);
     }
 
+    Ok(!has_had_credential(rows, account, id)?)
+}
+
+pub(super) fn has_had_credential(rows: &dyn Read, account: AccountId, id: UserId) -> Result<bool, Rejection> {
     let key = id.uuid().as_bytes();
     let has_one = tables::PASSWORD.has(rows, account, key)
         || tables::AWAITED_PASSWORD.has(rows, account, key)
@@ -56,7 +60,7 @@ pub fn is_first_credential(
     let had_one = tables::TOMBSTONE.count(rows, account, key, 1) > 0
         || tables::LASTING_REVOCATION.has(rows, account, key)
         || lockout::find(rows, account, id)?.last_success.is_some();
-    Ok(!(has_one || had_one))
+    Ok(has_one || had_one)
 }
 
 /// How many links the account may still send today.

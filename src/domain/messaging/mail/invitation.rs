@@ -76,7 +76,7 @@ fn find_stored(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Option
 /// The groups that the invited person joins, without those that were deleted since.
 pub fn groups_of(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Vec<GroupId>, Rejection> {
     let stored = tables::INVITATION_GROUPS.get(rows, account, &id.to_bytes())?;
-    let mut groups = stored.map(|row| row.value).unwrap_or_default();
+    let mut groups = stored.map_or_default(|row| row.value);
     groups.retain(|group| tables::GROUP.has(rows, account, group.uuid().as_bytes()));
     Ok(groups)
 }

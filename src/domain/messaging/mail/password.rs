@@ -54,6 +54,11 @@ pub(super) fn offer(
         Content::NewPassword
     } else if context.level < level::ONBOARDING || was_just_restored(context, user)? {
         Content::AddressRestored
+    } else if context.level >= level::FIRST_PASSKEYS
+        && first_password::has_had_credential(context.rows, context.account, user)?
+    {
+        // The link for a first password lasts a week, which is too long for one that opens an account in use.
+        Content::NewPassword
     } else {
         Content::FirstPassword
     };

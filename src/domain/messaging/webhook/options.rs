@@ -156,10 +156,7 @@ pub(super) fn forget(context: &mut Context<'_>, id: WebhookId) {
 }
 
 fn read(rows: &dyn Read, account: AccountId, id: WebhookId) -> Result<OptionsRow, Rejection> {
-    Ok(tables::WEBHOOK_OPTIONS
-        .get(rows, account, id.uuid().as_bytes())?
-        .map(|row| row.value)
-        .unwrap_or_default())
+    Ok(tables::WEBHOOK_OPTIONS.get(rows, account, id.uuid().as_bytes())?.map_or_default(|row| row.value))
 }
 
 fn write(context: &mut Context<'_>, id: WebhookId, row: OptionsRow) -> Result<(), Rejection> {

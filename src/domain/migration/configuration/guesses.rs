@@ -36,7 +36,7 @@ pub(super) fn count(
 
     let key = principal.key();
     let stored = tables::WRONG_GUESSES.get(context.rows, account, &key)?;
-    let mut guesses = stored.map(|row| row.value).unwrap_or_default();
+    let mut guesses = stored.map_or_default(|row| row.value);
     guesses.retain(|guess| at < guess.at.plus(COUNTED_FOR));
 
     // At the limit nothing is stored any more, so not even the time to wait tells a correct value from a wrong one.

@@ -51,7 +51,7 @@ pub fn visit_changes<E: From<Rejection>>(
             } else {
                 legacy_id::of(rows, account, mark.user)?.unwrap_or_else(|| id.clone())
             };
-            let login = user.as_ref().map(User::login).unwrap_or_default();
+            let login = user.as_ref().map_or_default(User::login);
             visit(ChangeSinceImport { kind, source_id, id, login, name })?;
         }
         Ok(())

@@ -432,7 +432,7 @@ mod tests {
             rows.put(&sample.key_in(account(number)), &sample.value);
         }
         let was = Timestamp(1_790_000_000_123);
-        let bytes = postcard::to_stdvec(&was).unwrap();
+        let bytes = postcard::to_vec(&was).unwrap();
         let holding = |rows: &MemoryRows| {
             let holds = |value: &[u8]| value.windows(bytes.len()).any(|part| part == bytes);
             rows.rows.values().filter(|row| holds(&row.value)).count()

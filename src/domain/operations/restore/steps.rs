@@ -225,7 +225,7 @@ fn commit(
     }
     // A halted restore has changed rights too.
     let halted = tables::RESTORE_PROGRESS.get(context.rows, account.as_bytes())?;
-    let rights = halted.map(|row| row.value.rights).unwrap_or_default();
+    let rights = halted.map_or_default(|row| row.value.rights);
     let (whole, origin) = (whole.clone(), context.origin.clone());
     let progress =
         Progress { whole, origin, rows_per_step, is_known: plan.mode.is_known, next: Cursor::FIRST, rights };
@@ -308,7 +308,7 @@ fn finish(
 /// Writes the audit records of [`Action::FinishRestore`], with the options.
 pub(super) fn record(context: &mut Context<'_>, whole: WholeRestore, mode: &Mode) -> Result<(), Rejection> {
     let action = Action::FinishRestore(whole);
-    let detail = mode.terms.as_ref().map(Terms::describe).unwrap_or_default();
+    let detail = mode.terms.as_ref().map_or_default(Terms::describe);
 
     if detail.is_empty() {
         audit::append(context, &action, &Reply::Done)?;

@@ -35,7 +35,7 @@ const MAX_DOMAINS: usize = 100;
 
 /// Parses a trusted domain into the spelling that stored email addresses have.
 pub fn parse_domain(text: &str) -> Result<Label, Rejection> {
-    let address = Email::parse(&format!("a@{}", text.trim())).map(|email| email.folded()).unwrap_or_default();
+    let address = Email::parse(&format!("a@{}", text.trim())).map_or_default(|email| email.folded());
     let is_name =
         |part: &str| !part.is_empty() && part.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-');
     let domain = address.strip_prefix("a@").filter(|domain| domain.split('.').all(is_name));

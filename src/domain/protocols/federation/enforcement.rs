@@ -40,7 +40,7 @@ impl ProviderKind {
 
 pub fn of(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> Result<Enforcement, Rejection> {
     let row = tables::ENFORCEMENT.get(rows, account, provider.uuid().as_bytes())?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 /// Whether any provider covers its domains or exempts an address.
@@ -113,7 +113,7 @@ pub(super) fn index(
     let dropped = earlier.iter().filter(|domain| !provider.domains.contains(domain));
 
     for domain in dropped.chain(&provider.domains) {
-        let row = Some(&provider.id).filter(|_| is_covering && provider.domains.contains(domain));
+        let row = (is_covering && provider.domains.contains(domain)).then_some(&provider.id);
         tables::ENFORCED_DOMAIN.set(context.rows, context.account, &index_key(domain, provider.uid), row)?;
     }
     Ok(())

@@ -19,7 +19,7 @@ pub struct ProviderOptions {
 
 pub fn of(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> Result<ProviderOptions, Rejection> {
     let row = tables::PROVIDER_OPTIONS.get(rows, account, provider.uuid().as_bytes())?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 pub(super) fn create_provider(

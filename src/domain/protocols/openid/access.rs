@@ -243,7 +243,7 @@ pub fn required_assurance(
     let apis = apis_of(rows, account, client, resources)?;
     let mut required = Assurance::Password;
     for id in apis.iter().chain([client]) {
-        required = required.max(of(rows, account, id)?.map(|access| access.assurance).unwrap_or_default());
+        required = required.max(of(rows, account, id)?.map_or_default(|access| access.assurance));
     }
     Ok(required)
 }

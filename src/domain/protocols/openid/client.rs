@@ -381,7 +381,7 @@ pub(super) fn update(
     }
     let gets_profile = options.profile.is_some() && options_before.profile.is_none();
     profile::check(&client, &options, gets_profile)?;
-    let excused = Some(&before).filter(|_| !options_before.integration.allows_http);
+    let excused = (!options_before.integration.allows_http).then_some(&before);
     plain_http::check(context, &client, &options, excused)?;
     client.updated_at = context.at;
     resource::release(context, id, &before.resources)?;

@@ -110,7 +110,7 @@ pub(super) fn give(
         return Ok(Reply::Changed(false));
     }
     let (mut all, mut everywhere, mut together) =
-        before.map(|before| (before.scopes, before.resources, before.together)).unwrap_or_default();
+        before.map_or_default(|before| (before.scopes, before.resources, before.together));
     together.push((scopes.to_vec(), resources.to_vec()));
     all.extend(scopes.iter().filter(|scope| !all.contains(scope)).cloned().collect::<Vec<_>>());
     everywhere.extend(resources.iter().filter(|one| !everywhere.contains(one)).cloned().collect::<Vec<_>>());

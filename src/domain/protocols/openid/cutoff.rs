@@ -61,7 +61,7 @@ impl Cutoff {
 
 pub(super) fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Cutoff, Rejection> {
     let found = tables::CLIENT_CUTOFF.get(rows, account, client.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// Invalidates all current sessions of a client.

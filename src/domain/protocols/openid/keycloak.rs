@@ -137,7 +137,7 @@ pub(super) fn audience_clients(
     client: &ClientId,
 ) -> Result<Vec<ClientId>, Rejection> {
     let mut clients = Vec::new();
-    for audience in of(rows, account, client)?.map(|format| format.audiences).unwrap_or_default() {
+    for audience in of(rows, account, client)?.map_or_default(|format| format.audiences) {
         clients.extend(clients_behind(rows, account, audience.as_str())?);
     }
     Ok(clients)

@@ -48,7 +48,7 @@ impl Launcher {
 
 pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Launcher, Rejection> {
     let found = tables::CLIENT_LAUNCHER.get(rows, account, client.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// The tiles of a user, ordered by name: the applications that the user may use, that are not hidden, and that have a URL.

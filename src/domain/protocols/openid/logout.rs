@@ -166,7 +166,7 @@ impl Scope {
 
     /// The key of its sweep. Wide sweeps come last, so that they do not delay the logout of one user.
     fn key(&self) -> Result<Vec<u8>, Rejection> {
-        postcard::to_extend(self, vec![u8::from(self.is_wide())]).map_err(|_| Rejection::Damaged)
+        postcard::to_vec(&(self.is_wide(), self)).map_err(|_| Rejection::Damaged)
     }
 }
 

@@ -94,7 +94,7 @@ pub(super) const RESERVED: [&str; 33] = [
 
 pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Vec<Mapping>, Rejection> {
     let found = tables::CLIENT_CLAIMS.get(rows, account, client.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// The client's entries for one destination, in their order.

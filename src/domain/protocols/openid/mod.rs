@@ -522,7 +522,7 @@ impl Rule for OpenIdCommand {
     fn audit(&self, reply: &Reply) -> (&'static str, String) {
         match self {
             Self::SetBase { base } => {
-                ("openid-base.set", base.as_ref().map(|base| base.address.to_string()).unwrap_or_default())
+                ("openid-base.set", base.as_ref().map_or_default(|base| base.address.to_string()))
             }
             Self::SetRealm { account, issuer: Some(issuer) } => {
                 ("realm-issuer.add", format!("{issuer} to the account {account}"))
@@ -609,10 +609,9 @@ impl OpenIdCommand {
         };
         let stored =
             client.map(|client| client::find(me.rows(), me.account(), client)).transpose()?.flatten();
-        let (mut scopes, mut services) = stored
-            .map(|client| client.value)
-            .map(|client| ([client.scopes, client.open_scopes].concat(), Vec::from_iter(client.acts_as)))
-            .unwrap_or_default();
+        let (mut scopes, mut services) = stored.map(|client| client.value).map_or_default(|client| {
+            ([client.scopes, client.open_scopes].concat(), Vec::from_iter(client.acts_as))
+        });
         for setting in settings {
             if let ClientSetting::Scopes(more) | ClientSetting::OpenScopes(more) = setting {
                 scopes.extend(more.iter().cloned());

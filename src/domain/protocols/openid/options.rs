@@ -277,7 +277,7 @@ impl Options {
 
     /// The fixed audiences of tokens in Keycloak's format.
     pub(super) fn audiences(&self) -> &[Label] {
-        self.keycloak.as_ref().map(|format| format.audiences.as_slice()).unwrap_or_default()
+        self.keycloak.as_ref().map_or_default(|format| format.audiences.as_slice())
     }
 
     fn check(&self, rows: &dyn Read, account: AccountId) -> Result<(), Rejection> {
@@ -394,7 +394,7 @@ pub fn contact_url(
 
 pub fn integration(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Integration, Rejection> {
     let found = tables::CLIENT_INTEGRATION.get(rows, account, client.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// The groups that the client is told about. By default, those in its access rule; all, if that names none.

@@ -11,7 +11,7 @@ use crate::{Label, Rejection};
 /// # Errors
 /// [`Rejection::Invalid`] with the field and the first URI that has a wildcard.
 pub fn check_settings(settings: &[ClientSetting], stored: Option<&Client>) -> Result<(), Rejection> {
-    let stored = stored.map(settings_with_uris).unwrap_or_default();
+    let stored = stored.map_or_default(settings_with_uris);
     let known: Vec<_> = stored.iter().flat_map(uris_of).collect();
     let mut new = settings.iter().flat_map(uris_of).filter(|entry| !known.contains(entry));
     new.try_for_each(|(field, uri)| check(field, uri))

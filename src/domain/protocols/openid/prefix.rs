@@ -83,7 +83,7 @@ fn decode(text: &str) -> Option<String> {
 
 pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Prefixes, Rejection> {
     let found = tables::CLIENT_PREFIXES.get(rows, account, client.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 #[cfg(test)]

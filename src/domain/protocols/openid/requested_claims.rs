@@ -28,7 +28,7 @@ impl Expires for SessionClaims {
 
 pub fn of(rows: &dyn Read, account: AccountId, session: SessionId) -> Result<RequestedClaims, Rejection> {
     let found = tables::SESSION_CLAIMS.get(rows, account, session.uuid().as_bytes())?;
-    Ok(found.map(|row| row.value.claims).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value.claims))
 }
 
 /// Stores them for a session with this lifetime, which a code is about to open.

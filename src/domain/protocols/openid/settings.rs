@@ -69,7 +69,7 @@ impl OpenIdSettings {
 
 /// The settings of the account.
 pub fn of(rows: &dyn Read, account: AccountId) -> Result<OpenIdSettings, Rejection> {
-    Ok(tables::OPENID_SETTINGS.get(rows, account, &[])?.map(|row| row.value).unwrap_or_default())
+    Ok(tables::OPENID_SETTINGS.get(rows, account, &[])?.map_or_default(|row| row.value))
 }
 
 /// The same with the image of a large logo, in place of its hash.
@@ -129,7 +129,7 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Re
         return Err(Rejection::invalid("client_documents", &rule));
     }
 
-    let image = settings.logo_mut().map(Logo::detach).unwrap_or_default();
+    let image = settings.logo_mut().map_or_default(Logo::detach);
     if settings == before {
         return Ok(Reply::Changed(false));
     }

@@ -113,7 +113,7 @@ pub fn evidence_of(
     user: UserId,
 ) -> Result<Evidence, Rejection> {
     let row = tables::LINK_EVIDENCE.get(rows, account, &link_key(id, user.uuid()))?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 /// Call this after the link is stored. Returns whether the evidence has changed.

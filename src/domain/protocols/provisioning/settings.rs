@@ -172,7 +172,7 @@ fn apply_changes(
 
     // Another server deserves a preview before it gets all users.
     let state = changes.state.or(at_same_url.map(|before| before.state)).unwrap_or(State::Paused);
-    let listed = before.map(|before| before.groups.as_slice()).unwrap_or_default();
+    let listed = before.map_or_default(|before| before.groups.as_slice());
     let groups = select_groups(context, changes.groups.as_deref().unwrap_or(listed), listed, state)?;
     let attributes = changes.attributes.as_ref().or(before.map(|before| &before.attributes));
     let attributes = attributes.cloned().unwrap_or_default();

@@ -58,7 +58,7 @@ impl Status {
 
 pub fn status(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Status, Rejection> {
     let found = tables::PROVISIONING_STATUS.get(rows, account, client.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// Whether a deactivation has waited for [`OVERDUE_AFTER`].

@@ -27,8 +27,8 @@ pub(crate) fn note(revision: u64, at: Timestamp, command: &Command) {
     // The thread of a test has the name of the test.
     let name = thread::current().name().unwrap().trim_start_matches("tests::").replace("::", "-");
     let mut file = OpenOptions::new().create(true).append(true).open(Path::new(&folder).join(name)).unwrap();
-    let entry = (revision, at, postcard::to_stdvec(command).unwrap());
-    file.write_all(&postcard::to_stdvec(&entry).unwrap()).unwrap();
+    let entry = (revision, at, postcard::to_vec(command).unwrap());
+    file.write_all(&postcard::to_vec(&entry).unwrap()).unwrap();
 }
 
 /// Runs the tests whose names contain `tests`, and returns their histories without decisions.

@@ -1,7 +1,7 @@
 //! The files with the decisions of each release.
 
 use std::fs::{self, File};
-use std::io;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use flate2::Compression;
@@ -51,7 +51,9 @@ impl Recording {
     pub(super) fn write(&self) {
         let file = File::create_new(path_of(level::RELEASE))
             .unwrap_or_else(|error| panic!("raise the version: {} is recorded ({error})", level::RELEASE));
-        postcard::to_io(self, GzEncoder::new(file, Compression::best())).unwrap().finish().unwrap();
+        let mut encoder = GzEncoder::new(file, Compression::best());
+        encoder.write_all(&postcard::to_vec(self).unwrap()).unwrap();
+        encoder.finish().unwrap();
     }
 }
 

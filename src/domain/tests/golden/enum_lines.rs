@@ -189,7 +189,7 @@ where
         "{name} needs a sample in golden/samples.rs for each of {variants:?}"
     );
     for (at, (variant, value)) in variants.iter().zip(samples).enumerate() {
-        let bytes = postcard::to_stdvec(value).unwrap();
+        let bytes = postcard::to_vec(value).unwrap();
         assert_eq!(usize::from(bytes[0]), at, "the {at}th sample of {name} must be a {variant}");
         one(&format!("{name}::{variant}"), value, text);
     }
@@ -200,7 +200,7 @@ pub(super) fn one<V: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>
     value: &V,
     text: &mut String,
 ) {
-    let bytes = postcard::to_stdvec(value).unwrap();
+    let bytes = postcard::to_vec(value).unwrap();
     assert_eq!(&postcard::from_bytes::<V>(&bytes).unwrap(), value, "{name} is not what it was");
     writeln!(text, "{name} {}", hex(&bytes)).unwrap();
 }

@@ -48,7 +48,7 @@ fn each_table_keeps_its_tag_level_and_restore_rule() {
 /// node can decrypt it.
 #[test]
 fn resealing_and_restoring_find_all_sealed_secrets() {
-    let encoded = postcard::to_stdvec(&samples::sealed()).unwrap();
+    let encoded = postcard::to_vec(&samples::sealed()).unwrap();
     let mut total = 0;
     for sample in sample_rows() {
         let sealed = sample.value.windows(encoded.len()).filter(|bytes| *bytes == encoded).count();

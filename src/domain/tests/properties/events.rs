@@ -20,11 +20,11 @@ fn users(rows: &MemoryRows, account: AccountId) -> BTreeMap<String, String> {
     let all = user::list(rows, account, None, usize::MAX).unwrap().into_iter().map(|row| row.value);
     let known = all.map(|one| {
         let password = user::find_password(rows, account, one.id).unwrap();
-        let password = postcard::to_stdvec(&password.map(|row| row.value.hash)).unwrap();
+        let password = postcard::to_vec(&password.map(|row| row.value.hash)).unwrap();
         let is_verified = openid::email::is_verified(rows, account, &one).unwrap();
         let is_leaving = deletion::find(rows, account, one.id).unwrap().is_some();
         let names = (&one.name, &one.email, &one.first_name, &one.last_name);
-        let all = postcard::to_stdvec(&(names, one.status, password, is_verified, is_leaving)).unwrap();
+        let all = postcard::to_vec(&(names, one.status, password, is_verified, is_leaving)).unwrap();
         (Principal::User(one.id).to_string(), format!("{all:?}"))
     });
     known.collect()

@@ -122,7 +122,7 @@ fn link_command(
             let emails = words.option("many").map_or_else(|| first.split(',').map(email).collect(), numbered);
             let profile = Profile {
                 name: words.option("name").map(|name| UserName::parse(name).unwrap()),
-                attributes: words.option("title").map(title).unwrap_or_default(),
+                attributes: words.option("title").map_or_default(title),
             };
             LinkCommand::invite(
                 emails,
@@ -142,7 +142,7 @@ fn link_command(
         "uninvite" => LinkCommand::Uninvite { invitation: invitation(first) },
         "ask-registration" => LinkCommand::AskRegistration { email: email(first), language },
         "accept" => {
-            let user = words.new_user(labels, Some(first).filter(|_| words.option("name") != Some("none")));
+            let user = words.new_user(labels, (words.option("name") != Some("none")).then_some(first));
             LinkCommand::AcceptInvitation { invitation: invitation(second), user }
         }
         _ => return None,

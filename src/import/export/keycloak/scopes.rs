@@ -56,7 +56,7 @@ impl<'r> Scopes<'r> {
 
         for (key, names) in [("scopes", &mut default), ("optional_scopes", &mut optional)] {
             for name in format.list(key) {
-                let mappers = by_scope.get(name).map(Vec::as_slice).unwrap_or_default();
+                let mappers = by_scope.get(name).map_or_default(Vec::as_slice);
                 if losses.keep_if(self.define(name, format, mappers), &format!("scope {name}")) {
                     names.insert(name);
                 }

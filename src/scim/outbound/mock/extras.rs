@@ -11,7 +11,7 @@ pub(super) fn apply(mut user: Object, body: &str) -> Object {
     let body: Object = serde_json::from_str(body).unwrap_or_default();
     user.extend(select(&body));
 
-    for operation in body.get("Operations").map(value::items).unwrap_or_default() {
+    for operation in body.get("Operations").map_or_default(value::items) {
         let path = operation.get("path").and_then(Value::as_str);
         let Some(path) = path.filter(|path| is_extra(path)) else { continue };
 

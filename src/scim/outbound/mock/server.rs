@@ -35,7 +35,7 @@ impl Server {
     pub(super) fn respond(&mut self, request: &Request) -> Response {
         let (path, query) = request.path.split_once('?').unwrap_or((request.path.as_str(), ""));
         let segments: Vec<&str> = path.split('/').skip(1).collect();
-        let body = request.body.as_ref().map(Value::to_string).unwrap_or_default();
+        let body = request.body.as_ref().map_or_default(Value::to_string);
 
         let handled = match (request.method, segments.as_slice()) {
             (Method::Patch, _) if self.has(Quirk::PatchNotFound) => Err(fail(404, "There is no such route.")),

@@ -6,11 +6,10 @@ import os
 import re
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import TypeAlias
 
 from ._errors import ConclaveError
 
-AssertionSource: TypeAlias = Callable[[], str | bytes | Awaitable[str | bytes]] | str | os.PathLike[str]
+type AssertionSource = Callable[[], str | bytes | Awaitable[str | bytes]] | str | os.PathLike[str]
 """A function that returns the token, or the path of its file."""
 
 
@@ -90,7 +89,7 @@ def _read_value(response: str) -> object:
     """The token in the response of GitHub's token endpoint."""
     try:
         return json.loads(response).get("value")
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
 
 

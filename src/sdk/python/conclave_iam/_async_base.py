@@ -3,11 +3,10 @@
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from contextlib import aclosing
-from typing import Any
+from typing import Any, Self, Unpack
 
 import anyio
 import httpx
-from typing_extensions import Self, Unpack
 
 from ._call import Call, RequestOptions, read_field, read_json
 from ._errors import ApiError, ConclaveError, UnavailableError
@@ -95,7 +94,7 @@ class AsyncBaseClient(Configured):
             if not call.turn_search_page(page):
                 return
 
-    async def _events(self, call: Call) -> AsyncGenerator[Event, None]:
+    async def _events(self, call: Call) -> AsyncGenerator[Event]:
         stream = EventStream(call)
         while True:
             try:

@@ -1,10 +1,6 @@
 # Generated from openapi.json by `scripts/sdk.sh generate`. Do not edit.
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, AsyncIterator
-from typing import Any, Literal, cast
-
-from typing_extensions import Unpack
+from typing import Any, Literal, cast, Unpack
 
 from . import types
 from ._async_base import AsyncBaseClient

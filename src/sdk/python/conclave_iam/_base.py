@@ -4,10 +4,9 @@ import threading
 import time
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from contextlib import closing
-from typing import Any
+from typing import Any, Self, Unpack
 
 import httpx
-from typing_extensions import Self, Unpack
 
 from ._call import Call, RequestOptions, read_field, read_json
 from ._errors import ApiError, ConclaveError, UnavailableError
@@ -91,7 +90,7 @@ class BaseClient(Configured):
             if not call.turn_search_page(page):
                 return
 
-    def _events(self, call: Call) -> Generator[Event, None, None]:
+    def _events(self, call: Call) -> Generator[Event]:
         stream = EventStream(call)
         while True:
             try:

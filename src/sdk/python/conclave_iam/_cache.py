@@ -9,11 +9,8 @@ import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from ._errors import ConclaveError, UnavailableError, log
-
-T = TypeVar("T")
 
 
 class WouldBlock(Exception):
@@ -21,7 +18,7 @@ class WouldBlock(Exception):
 
 
 @dataclass(frozen=True)
-class _Entry(Generic[T]):
+class _Entry[T]:
     value: T
     requested_at: float
     expires_at: float  # Unix time, like `exp`. All other times are monotonic.
@@ -37,7 +34,7 @@ class _Refresh:
     failed_at: float = -math.inf
 
 
-class Cache(Generic[T]):
+class Cache[T]:
     """`fetch` returns a value and its expiry.
 
     After `refresh_after` seconds, a reader starts a refresh. After `max_age`, it also waits for it. Only while refreshes

@@ -4,20 +4,17 @@ import re
 import uuid
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
-from typing import Any, TypeAlias, TypeVar, cast
+from datetime import UTC, datetime
+from typing import Any, TypedDict, cast
 from urllib.parse import quote
 
 import httpx
-from typing_extensions import TypedDict
 
 from ._assertion import Assertion
 from ._errors import ConclaveError, UnavailableError
 from ._version import __version__
 
-T = TypeVar("T")
-
-Upload: TypeAlias = bytes | Sequence[tuple[str, tuple[str | None, bytes]]]
+type Upload = bytes | Sequence[tuple[str, tuple[str | None, bytes]]]
 """One file, or the parts of a form: `[("file", ("users.csv", content)), ("pepper", (None, pepper))]`."""
 
 
@@ -159,7 +156,7 @@ def read_json(response: httpx.Response) -> Any:
         raise ConclaveError(f"The response from {response.url.host} is not JSON. Is that Conclave's URL?") from None
 
 
-def read_field(body: object, name: str, kind: type[T]) -> T:
+def read_field[T](body: object, name: str, kind: type[T]) -> T:
     """Returns a field that the SDK itself relies on."""
     value = body.get(name) if isinstance(body, dict) else None
     if not isinstance(value, kind):
@@ -169,7 +166,7 @@ def read_field(body: object, name: str, kind: type[T]) -> T:
 
 def _parameter(value: Any) -> Any:
     # RFC 3339 requires an offset. Like Python, this takes a time without one as local.
-    return value.astimezone(timezone.utc).isoformat() if isinstance(value, datetime) else value
+    return value.astimezone(UTC).isoformat() if isinstance(value, datetime) else value
 
 
 def _segment(name: str, value: object) -> str:

@@ -1,7 +1,5 @@
 """The exceptions. Their text never contains a credential, and they can be pickled, as task queues do."""
 
-from __future__ import annotations
-
 import logging
 import re
 from typing import Any

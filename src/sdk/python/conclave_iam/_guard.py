@@ -6,7 +6,7 @@ revocation cannot be checked.
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import Literal, TypeAlias
+from typing import Literal
 
 import anyio.to_thread
 
@@ -16,8 +16,8 @@ from ._principal import Claims, Principal
 from ._verifier import BOUND, Verifier
 from .types import Check
 
-Names: TypeAlias = str | Iterable[str]
-Rule: TypeAlias = Callable[[Principal], None]
+type Names = str | Iterable[str]
+type Rule = Callable[[Principal], None]
 
 
 class AccessDeniedError(Exception):

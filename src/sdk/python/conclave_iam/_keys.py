@@ -92,7 +92,7 @@ def is_v1_token(token: str) -> bool:
     """Reads the issuer without verifying it, so this may only choose the text of an error."""
     try:
         claims = jwt.decode(token, options={"verify_signature": False}) if len(token) <= _MAX_TOKEN_BYTES else {}
-    except (jwt.PyJWTError, ValueError, RecursionError):
+    except jwt.PyJWTError, ValueError, RecursionError:
         return False
     return str(claims.get("iss")).startswith("urn:conclave:")
 
@@ -102,7 +102,7 @@ def _read_header(token: str, typ: str, *, keycloak_format: bool) -> dict[str, An
         raise InvalidTokenError("The token is too long.")
     try:
         header = jwt.get_unverified_header(token)
-    except (jwt.PyJWTError, ValueError, RecursionError):
+    except jwt.PyJWTError, ValueError, RecursionError:
         header = {}
     if header.get("alg") == "HS256":
         raise InvalidTokenError("The token is signed with the nodes' jwt_secret (HS256), which has no public key.")

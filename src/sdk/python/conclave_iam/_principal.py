@@ -1,11 +1,9 @@
 """Who a token belongs to, read alike from the tokens of OIDC, `/v1` and `/api/v1`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from typing import Any
 
-Claims: TypeAlias = dict[str, Any]
+type Claims = dict[str, Any]
 
 
 @dataclass(frozen=True)

@@ -2,14 +2,11 @@
 
 import os
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
 from anyio.lowlevel import current_token
 
-T = TypeVar("T")
 
-
-class PerProcess(Generic[T]):
+class PerProcess[T]:
     """A value that each process creates for itself.
 
     A worker of gunicorn or Celery inherits its parent's sockets and locks, but not the threads that would release them.
@@ -27,7 +24,7 @@ class PerProcess(Generic[T]):
         return self._values[process]
 
 
-class PerEventLoop(Generic[T]):
+class PerEventLoop[T]:
     """A value that is replaced when another event loop uses it, as after each `asyncio.run`.
 
     Connections and locks work only in their own loop. The garbage collector closes those of a loop that has ended.

@@ -3,9 +3,7 @@
 import os
 import ssl
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Any
-
-from typing_extensions import TypedDict
+from typing import Any, TypedDict
 
 from ._call import Call
 from ._errors import ApiError, ConclaveError

@@ -5,7 +5,7 @@ In the settings, set `CONCLAVE_VERIFIER` to a `Verifier`, and add `conclave_iam.
 
 from collections.abc import Callable, Mapping
 from functools import wraps
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from asgiref.sync import iscoroutinefunction, sync_to_async
 from django.conf import settings
@@ -17,8 +17,6 @@ from . import _guard
 from ._guard import AccessDeniedError, Caller, Names, Rule
 from ._principal import Claims, Principal
 from ._verifier import Verifier
-
-View = TypeVar("View", bound=Callable[..., Any])
 
 
 class ConclaveMiddleware(MiddlewareMixin):
@@ -50,37 +48,39 @@ def get_optional_current_user(request: HttpRequest) -> Principal | None:
     return _caller(request).optional_user()
 
 
-def require_token(view: View) -> View:
+def require_token[View: Callable[..., Any]](view: View) -> View:
     """Requires a valid token of a user or service."""
     return _protect(view, lambda caller, _: caller.claims())
 
 
-def require_user(view: View) -> View:
+def require_user[View: Callable[..., Any]](view: View) -> View:
     """Requires the token of a user."""
     return _require(_guard.is_user)(view)
 
 
-def require_service_client(view: View) -> View:
+def require_service_client[View: Callable[..., Any]](view: View) -> View:
     """Requires the token of a service."""
     return _require(_guard.is_service)(view)
 
 
-def require_roles(*roles: Names) -> Callable[[View], View]:
+def require_roles[View: Callable[..., Any]](*roles: Names) -> Callable[[View], View]:
     """Requires a user with any of the roles."""
     return _require(_guard.any_role(roles))
 
 
-def require_scopes(*scopes: Names) -> Callable[[View], View]:
+def require_scopes[View: Callable[..., Any]](*scopes: Names) -> Callable[[View], View]:
     """Requires all of the scopes."""
     return _require(_guard.all_scopes(scopes))
 
 
-def require_any_scope(*scopes: Names) -> Callable[[View], View]:
+def require_any_scope[View: Callable[..., Any]](*scopes: Names) -> Callable[[View], View]:
     """Requires any of the scopes."""
     return _require(_guard.any_scope(scopes))
 
 
-def require_permission(permission: str, *, resource: tuple[str, str] | None = None) -> Callable[[View], View]:
+def require_permission[View: Callable[..., Any]](
+    permission: str, *, resource: tuple[str, str] | None = None
+) -> Callable[[View], View]:
     """Asks Conclave whether the user or service has the permission now.
 
     `resource` is a type and the path parameter with the ID, such as `("order", "order_id")`.
@@ -88,11 +88,11 @@ def require_permission(permission: str, *, resource: tuple[str, str] | None = No
     return lambda view: _protect(view, lambda caller, path: caller.permit(permission, resource, path))
 
 
-def _require(rule: Rule) -> Callable[[View], View]:
+def _require[View: Callable[..., Any]](rule: Rule) -> Callable[[View], View]:
     return lambda view: _protect(view, lambda caller, _: caller.principal(rule))
 
 
-def _protect(view: View, check: Callable[[Caller, Mapping[str, object]], object]) -> View:
+def _protect[View: Callable[..., Any]](view: View, check: Callable[[Caller, Mapping[str, object]], object]) -> View:
     def protected(request: HttpRequest, /, *args: object, **kwargs: object) -> object:
         check(_caller(request), kwargs)
         return view(request, *args, **kwargs)

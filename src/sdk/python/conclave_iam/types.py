@@ -1,11 +1,7 @@
 # Generated from openapi.json by `scripts/sdk.sh generate`. Do not edit.
 """The bodies of requests and responses. They are plain dictionaries, and times are RFC 3339 strings."""
 
-from __future__ import annotations
-
-from typing import Any, Literal, TypeAlias
-
-from typing_extensions import NotRequired, TypedDict
+from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
 
 
 class Accepted(TypedDict):

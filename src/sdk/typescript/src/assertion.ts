@@ -36,7 +36,7 @@ function nodeProcess(): Process | undefined {
 
 async function readFile(path: string): Promise<string> {
   const files = nodeProcess()?.getBuiltinModule?.("node:fs/promises");
-  if (!files) throw new TypeError("A token file requires Node 20.16 or 22.3, or newer. Pass `clientAssertion`.");
+  if (!files) throw new TypeError("A token file requires Node. Pass `clientAssertion`.");
 
   let file: FileHandle | undefined;
   try {

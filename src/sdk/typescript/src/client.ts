@@ -12,7 +12,7 @@ import { expectSuccess, readJson, readText, Transport, type TransportOptions } f
 export interface ClientOptions extends TransportOptions, Credentials {
   /** The account's ID or slug. The default is that of `session`, or `main`. */
   account?: string | undefined;
-  /** Replaces the global `WebSocket`. Node 20 has none: pass that of the package `ws`. */
+  /** Replaces the global `WebSocket`, such as with that of the package `ws`. */
   WebSocket?: WebSocketClass | undefined;
 }
 

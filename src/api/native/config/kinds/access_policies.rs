@@ -106,7 +106,7 @@ impl Kind for AccessPolicies {
         }
 
         let binds = find_stopped_binds(scope.rows, scope.account, &row.value)?;
-        let mut rest = binds.map(|binds| format!(", and stops {binds}")).unwrap_or_default();
+        let mut rest = binds.map_or_default(|binds| format!(", and stops {binds}"));
         if stops_enrollment(scope.rows, &row.value)? {
             rest.push_str(
                 "; where it applies, users cannot add the required factor until email is configured",

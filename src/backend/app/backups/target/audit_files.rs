@@ -90,7 +90,7 @@ impl AuditFiles {
             let name = name_of(account, trail, number_of(next.sequence));
             let block =
                 Block::decode(chain, &self.get(&name)?).filter(|block| block.last().hash == next.previous);
-            let mut records = block.map(|block| block.records).unwrap_or_default();
+            let mut records = block.map_or_default(|block| block.records);
             records.extend_from_slice(added);
             self.put(name, &Block { records }.encode())?;
         }

@@ -154,7 +154,8 @@ pub(super) fn list_numbered(directory: &str, listed: Vec<String>) -> Vec<String>
 }
 
 pub(super) fn seal(name: &str, value: &impl Serialize, keys: &dyn KeyWrapper) -> io::Result<Bytes> {
-    let content = postcard::to_extend(value, vec![VERSION]).map_err(io::Error::other)?;
+    let mut content = vec![VERSION];
+    postcard::to_extend(value, &mut content).map_err(io::Error::other)?;
     seal_object(name, &content, keys).map(Bytes::from)
 }
 

@@ -110,8 +110,7 @@ impl Shared {
     fn accept(&self, status: TargetStatus) {
         let is_configured = self.is_configured();
         let mut known = self.lock();
-        let TargetStatus { counters, checks, .. } =
-            known.as_ref().map(|it| it.status.clone()).unwrap_or_default();
+        let TargetStatus { counters, checks, .. } = known.as_ref().map_or_default(|it| it.status.clone());
         let access_error = known.take().and_then(|known| known.access_error);
         *known = Some(Known {
             status: TargetStatus { counters, checks, ..status },

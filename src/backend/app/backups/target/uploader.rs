@@ -383,7 +383,7 @@ impl Tenure {
 
     fn is_full_due(&self, app: &App, settings: &BackupTarget) -> bool {
         let head = &self.writer.head;
-        let key = app.keyring.sealer().key_ids().next().map(|id| id.to_string()).unwrap_or_default();
+        let key = app.keyring.sealer().key_ids().next().map_or_default(|id| id.to_string());
         let last = head.full_backups().last().filter(|full| {
             self.missing.is_none() && full.point.revision >= head.full_needed_from && full.key == key
         });

@@ -163,7 +163,7 @@ fn read(provider: &Provider, form: &[u8], expected: &Expected<'_>) -> Result<Rea
             Ok(Read::Unsolicited { is_restarted: incoming.relay_state.as_deref() == Some(RESTARTED) })
         }
         Outcome::Failure { status, .. } => {
-            let said = status.message.as_ref().map(|message| format!(": {message}")).unwrap_or_default();
+            let said = status.message.as_ref().map_or_default(|message| format!(": {message}"));
             let rejected = RejectedResponse::new(PROVIDER_ERROR);
             Err(rejected.with("Success", &format!("{}{said}", status.name())))
         }

@@ -78,7 +78,7 @@ impl App {
             all.sort_by_cached_key(|row| !self.is_likely_domain(&row.value, &domain.to_lowercase()));
         }
 
-        let suffix = split_upn(login).map(|(_, suffix)| suffix).unwrap_or_default();
+        let suffix = split_upn(login).map_or_default(|(_, suffix)| suffix);
         let mut routes = Vec::new();
         for lookup in [Lookup::ExplicitUpn, Lookup::Usual, Lookup::ImplicitUpn] {
             for row in &all {

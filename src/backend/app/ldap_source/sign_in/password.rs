@@ -80,7 +80,7 @@ impl SignIn<'_> {
         }
         let skip = self.store(person).await?;
         let Some(id) = self.user_of(person)? else {
-            return Ok(self.deny(&skip.map(|skip| skip.to_string()).unwrap_or_default()).await);
+            return Ok(self.deny(&skip.map_or_default(|skip| skip.to_string())).await);
         };
         self.store_groups(id, person).await?;
         let found = self.writer.read(|rows| user::find(rows, account, id))?.map(|row| row.value);

@@ -332,7 +332,7 @@ mod tests {
 
     #[test]
     fn a_sealed_change_keeps_the_passwords_as_they_were_typed() {
-        let bytes = postcard::to_stdvec(&change("ﬁne")).unwrap();
+        let bytes = postcard::to_vec(&change("ﬁne")).unwrap();
         let request = postcard::from_bytes::<PasswordChange>(&bytes).unwrap().to_request("cn=a");
 
         assert_eq!(request, change("ﬁne").to_request("cn=a"));

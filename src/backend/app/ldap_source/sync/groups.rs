@@ -162,7 +162,7 @@ impl Run<'_> {
             if let Some(skip) = self.writer.remove_members(group, &users).await? {
                 let account = self.account;
                 let found = self.writer.read(|rows| group::find(rows, account, group))?;
-                self.report_skip(&found.map(|row| row.value.name.to_string()).unwrap_or_default(), &skip);
+                self.report_skip(&found.map_or_default(|row| row.value.name.to_string()), &skip);
             }
         }
         self.writer.flush().await

@@ -87,7 +87,7 @@ pub(crate) fn record_import(context: &mut Context<'_>) -> Result<(), Rejection> 
 
 fn read_client_authors(context: &Context<'_>, id: &ClientId) -> Result<AuthorSet, Rejection> {
     let stored = tables::SOURCE_AUTHORS.get(context.rows, context.account, id.as_str().as_bytes())?;
-    Ok(stored.map(|row| row.value).unwrap_or_default())
+    Ok(stored.map_or_default(|row| row.value))
 }
 
 fn find(context: &Context<'_>) -> Result<Option<AuthorSet>, Rejection> {

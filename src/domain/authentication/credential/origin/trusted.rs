@@ -16,7 +16,7 @@ pub(crate) fn list_password_authors(
 ) -> Result<BTreeSet<Principal>, Rejection> {
     let Principal::User(user) = principal else { return Ok(BTreeSet::new()) };
     let stored = TRUSTED_AUTHORS.get(rows, account, user.uuid().as_bytes())?;
-    Ok(stored.map(|row| row.value.principals).unwrap_or_default())
+    Ok(stored.map_or_default(|row| row.value.principals))
 }
 
 /// Records the principal, unless it is among the ordinary authors. `author` is its classification.

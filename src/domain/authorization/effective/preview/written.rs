@@ -154,7 +154,7 @@ pub(super) fn permissions_of(
     account: AccountId,
     name: &RoleName,
 ) -> Result<BTreeSet<Permission>, Rejection> {
-    Ok(role::find(rows, account, name)?.map(|row| row.value.permissions).unwrap_or_default())
+    Ok(role::find(rows, account, name)?.map_or_default(|row| row.value.permissions))
 }
 
 /// The keys, without account and table, of the rows that have another value than before.

@@ -87,7 +87,7 @@ impl Profile {
 /// The profile of an invitation. It is empty once the invitation is accepted, revoked or replaced.
 pub fn of(rows: &dyn Read, account: AccountId, id: ItemId) -> Result<Profile, Rejection> {
     let stored = tables::INVITATION_PROFILE.get(rows, account, &id.to_bytes())?;
-    Ok(stored.map(|row| row.value).unwrap_or_default())
+    Ok(stored.map_or_default(|row| row.value))
 }
 
 pub(super) fn forget(context: &mut Context<'_>, id: ItemId) {

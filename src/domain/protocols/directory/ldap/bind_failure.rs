@@ -37,8 +37,7 @@ impl BindFailure {
         now: Timestamp,
         detail: &str,
     ) -> Self {
-        let (mut urls, attempts) =
-            earlier.map(|earlier| (earlier.urls, earlier.attempts)).unwrap_or_default();
+        let (mut urls, attempts) = earlier.map_or_default(|earlier| (earlier.urls, earlier.attempts));
         if !urls.contains(url) {
             urls.push(url.clone());
         }

@@ -74,6 +74,12 @@ pub fn password_holder(
     Ok(operator::rights(rows, account, &Principal::User(user))?.is_none().then_some(provider))
 }
 
+/// Whether the user has a password, here or in an LDAP directory.
+pub fn has_any_password(rows: &dyn Read, account: AccountId, user: UserId) -> Result<bool, Rejection> {
+    Ok(crate::user::find_password(rows, account, user)?.is_some()
+        || password_holder(rows, account, user)?.is_some())
+}
+
 /// Rejects a password here for a user whose password is in an LDAP directory.
 pub fn check_local_password(rows: &dyn Read, account: AccountId, user: UserId) -> Result<(), Rejection> {
     password_holder(rows, account, user)?.map_or(Ok(()), |_| Err(Rejection::ManagedElsewhere))

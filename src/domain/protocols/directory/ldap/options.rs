@@ -123,7 +123,7 @@ impl std::fmt::Display for MappedAttribute {
 
 pub fn of(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> Result<LdapOptions, Rejection> {
     let row = tables::LDAP_OPTIONS.get(rows, account, provider.uuid().as_bytes())?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 /// Returns whether that is a change. The caller then saves the provider.

@@ -147,7 +147,7 @@ fn leases(
     now: Timestamp,
 ) -> Result<BindLeases, Rejection> {
     let row = tables::LDAP_BIND_LEASES.get(rows, account, provider.uuid().as_bytes())?;
-    let mut all = row.map(|row| row.value).unwrap_or_default();
+    let mut all = row.map_or_default(|row| row.value);
     all.retain(|_, expires_at| now < *expires_at);
     Ok(all)
 }

@@ -170,9 +170,8 @@ impl Source<'_> {
             return self.record_conflict(context, subject);
         }
 
-        let before = find(context.rows, context.account, self.provider.uid, subject)?
-            .map(|row| row.value)
-            .unwrap_or_default();
+        let before =
+            find(context.rows, context.account, self.provider.uid, subject)?.map_or_default(|row| row.value);
 
         // A sync stores its older reading after a sign-in has stored a newer one.
         let mut position = replica.position.clone();

@@ -174,7 +174,7 @@ pub fn held_groups(
 
 fn stored_losses(rows: &dyn Read, account: AccountId, provider: ProviderUid) -> Result<Losses, Rejection> {
     let row = tables::LDAP_LOSSES.get(rows, account, provider.uuid().as_bytes())?;
-    Ok(row.map(|row| row.value).unwrap_or_default())
+    Ok(row.map_or_default(|row| row.value))
 }
 
 /// Whether the last sync waits for a confirmation.

@@ -47,7 +47,7 @@ pub struct Holder {
 
 pub(super) fn of(rows: &dyn Read, account: AccountId, user: UserId) -> Result<Claims, Rejection> {
     let stored = tables::POSIX_CLAIMS.get(rows, account, user.uuid().as_bytes())?;
-    Ok(stored.map(|row| row.value).unwrap_or_default())
+    Ok(stored.map_or_default(|row| row.value))
 }
 
 /// Whether the user has POSIX values that count.

@@ -133,7 +133,7 @@ pub fn extras_of(
     client: &ClientId,
 ) -> Result<KeycloakExtras, Rejection> {
     let found = tables::CLIENT_KEYCLOAK_EXTRAS.get(rows, account, client.as_str().as_bytes())?;
-    Ok(found.map(|row| row.value).unwrap_or_default())
+    Ok(found.map_or_default(|row| row.value))
 }
 
 /// Every client may request these scopes, and Conclave reads them from its tokens.

@@ -174,7 +174,7 @@ impl Impact {
             self.losses.is_wide |= is_guarded(diff.after, after.as_ref());
         }
 
-        let audiences = |format: Option<KeycloakFormat>| format.map(|one| one.audiences).unwrap_or_default();
+        let audiences = |format: Option<KeycloakFormat>| format.map_or_default(|one| one.audiences);
         for Change { key, before, after } in diff.of(&tables::CLIENT_KEYCLOAK)? {
             if is_kept_client(diff, &key) {
                 let before = audiences(before);

@@ -129,7 +129,7 @@ impl ListedReview {
         self.losses.is_wide |= after.audiences().iter().any(|one| !before.audiences().contains(one));
         let Some(rule) = before.access else { return Ok(()) };
         self.gains.is_wide |= after.access.unwrap_or_else(access::Access::open).is_wider_than(&rule);
-        let owned = client::find(rows, account, id)?.map(|row| row.value.resources).unwrap_or_default();
+        let owned = client::find(rows, account, id)?.map_or_default(|row| row.value.resources);
         for setting in settings {
             if let ClientSetting::Resources(resources) = setting {
                 self.gains.is_wide |= owned.iter().any(|one| !resources.contains(one));

@@ -29,7 +29,7 @@ struct Obtainable {
 }
 
 fn permissions_of(rows: &MemoryRows, account: AccountId, name: &RoleName) -> BTreeSet<Permission> {
-    role::find(rows, account, name).unwrap().map(|row| row.value.permissions).unwrap_or_default()
+    role::find(rows, account, name).unwrap().map_or_default(|row| row.value.permissions)
 }
 
 /// The groups that a user can enter without anybody's decision. It deliberately does not use the walk of the guards.

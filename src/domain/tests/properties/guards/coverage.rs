@@ -14,7 +14,10 @@ use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
 const REASONS: [(&str, &[&str]); 13] = [
-    ("It requires a user who has never had a way in, and every seat has had one. `mails` tests it.", &["Link SetFirstPasskey"]),
+    (
+        "It requires a user who has never had a way in, and every seat has had one. `mails` tests it.",
+        &["Link SetFirstPasskey"],
+    ),
     (
         "It lets old records go, which no guard reads. The tests of requests have its histories.",
         &["Trail ConfirmRetention"],

@@ -39,9 +39,7 @@ const FRESH: Uuid = Uuid::from_u128(0x7e57);
 const STEP_UP_WITHIN: Lifetime = Lifetime::from_secs(601);
 
 pub(super) fn permissions_of(rows: &dyn Read, user: UserId) -> BTreeSet<Permission> {
-    effective::permissions_of(rows, acme(), &Principal::User(user))
-        .map(BTreeSet::from_iter)
-        .unwrap_or_default()
+    effective::permissions_of(rows, acme(), &Principal::User(user)).map_or_default(BTreeSet::from_iter)
 }
 
 /// Call this after each command, and when time has passed.

@@ -22,7 +22,7 @@ static SAMPLE_USER: LazyLock<UserId> = LazyLock::new(|| {
 
 /// The same action for another user.
 fn retarget(action: &Action, user: UserId) -> Action {
-    let mut bytes = postcard::to_allocvec(action).unwrap();
+    let mut bytes = postcard::to_vec(action).unwrap();
     for start in 0..bytes.len() {
         if bytes[start..].starts_with(SAMPLE_USER.uuid().as_bytes()) {
             bytes[start..start + 16].copy_from_slice(user.uuid().as_bytes());

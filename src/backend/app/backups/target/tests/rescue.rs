@@ -275,7 +275,7 @@ async fn each_leader_passes_the_origin_on() {
     let (mut source, mut writer) = Source::start(directory.path()).await;
     let restored_from = Some(Predecessor { cluster: OTHER, at: LogTime(5) });
     let origin = HistoryOrigin { url: Some("u".to_owned()), restored_from };
-    assert_eq!(postcard::to_allocvec(&origin).unwrap(), [&[1, 1, b'u', 1, 16][..], &[2; 16], &[5]].concat());
+    assert_eq!(postcard::to_vec(&origin).unwrap(), [&[1, 1, b'u', 1, 16][..], &[2; 16], &[5]].concat());
     writer.origin = origin.clone();
     source.write_segments(&mut writer, 1).await;
 
