@@ -67,7 +67,7 @@ async fn managers_are_chosen_on_the_group_and_get_nothing_more() {
     account.send(&world, 0, "PATCH", &role, json!({"add_permissions": ["aws:deploy"]})).await.is(200);
     ada.post(&form, &[("shown", &omar.id), ("managers", "lena")]).await.answers(400, "does not only manage");
 
-    account.send(&world, 0, "PATCH", &role, json!({"permissions": []})).await.is(200);
+    account.send(&world, 0, "PATCH", &role, json!({"remove_permissions": ["aws:deploy"]})).await.is(200);
     ada.post(&format!("/groups/{group}/delete"), &[]).await.says("was deleted");
     account.ask(&world, 1, "GET", &role).await.is(404);
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
-    KeyPair, KeyUsagePurpose, PublicKeyData, SerialNumber, date_time_ymd,
+    KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, PublicKeyData, SerialNumber, date_time_ymd,
 };
 use tokio_rustls::rustls::pki_types::CertificateDer;
 use zeroize::Zeroizing;
@@ -63,7 +63,7 @@ impl Authority {
     /// # Errors
     /// When the operating system gives no randomness.
     pub fn create_for(cluster: ClusterId, now: LogTime) -> Result<Self, PkiError> {
-        let key = KeyPair::generate()?;
+        let key = generate_key()?;
         let mut params = authority_params(cluster);
         params.serial_number = Some(serial(LogTime(0))?);
         set_validity(&mut params, now, later(now, AUTHORITY_VALIDITY));
@@ -165,7 +165,7 @@ impl Authority {
     /// # Errors
     /// When the operating system gives no randomness.
     pub fn issue(&self, node: NodeId, now: LogTime) -> Result<NodeCertificate, PkiError> {
-        let key = KeyPair::generate()?;
+        let key = generate_key()?;
         let signed = self.certify(&key, &self.node(node)?, self.validity, now)?;
         Ok(self.with_key(signed, &key))
     }
@@ -215,7 +215,7 @@ impl Authority {
         usage: ExtendedKeyUsagePurpose,
         now: LogTime,
     ) -> Result<NodeCertificate, PkiError> {
-        let key = KeyPair::generate()?;
+        let key = generate_key()?;
         let params = subject_params([name], title, vec![usage])?;
         let signed = self.certify(&key, &params, DAY, now)?;
         Ok(self.with_key(signed, &key))
@@ -337,3 +337,8 @@ const AUTHORITY_TITLE: &str = "conclave cluster ";
 pub const CLOCK_SKEW: Duration = Duration::from_hours(1);
 const DAY: Duration = Duration::from_hours(24);
 const AUTHORITY_VALIDITY: Duration = DAY.saturating_mul(3653);
+
+/// The default of rcgen is P-384, whose handshakes are several times slower.
+fn generate_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
+}

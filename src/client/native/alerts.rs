@@ -40,6 +40,17 @@ pub struct Alert {
     pub expires_at: SystemTime,
 }
 
+/// An IP address from which no password is checked.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct BlockedAddress {
+    /// An IPv4 address, or an IPv6 /64.
+    pub address: String,
+    /// When the block ends.
+    #[serde(deserialize_with = "wire::time")]
+    pub expires_at: SystemTime,
+}
+
 /// When failed sign-ins raise an alert. A threshold of 0 disables its alert.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -69,6 +80,21 @@ impl Account {
     /// Dismisses an alert.
     pub fn dismiss_alert(&self, id: impl Display) -> Call<Answer<()>, Write> {
         self.command(Method::DELETE, self.below("alerts").name(id))
+    }
+
+    /// Lists the blocked IP addresses.
+    pub fn blocked_addresses(&self) -> Call<Answer<Page<BlockedAddress>>, Read> {
+        self.get(self.below("blocked-addresses"))
+    }
+
+    /// Rejects all passwords from an IP address, or from its IPv6 /64, for 7 days.
+    pub fn block_address(&self, address: impl Display) -> Call<Answer<()>, Write> {
+        self.command(Method::PUT, self.below("blocked-addresses").name(address))
+    }
+
+    /// Ends the block of an IP address.
+    pub fn unblock_address(&self, address: impl Display) -> Call<Answer<()>, Write> {
+        self.command(Method::DELETE, self.below("blocked-addresses").name(address))
     }
 
     /// Shows when failed sign-ins raise an alert.

@@ -90,7 +90,7 @@ pub use access_reviews::{
 };
 pub use account_states::{AccountStateChange, ChangedAccounts};
 pub use accounts::{AccountState, AccountView, Jwk, Jwks, NewAccount, OpenedAccount};
-pub use alerts::{Alert, AlertSettings, AlertsRule};
+pub use alerts::{Alert, AlertSettings, AlertsRule, BlockedAddress};
 pub use app_passwords::{AppPassword, AppPasswords, CreatedAppPassword};
 pub use application_options::{
     AccessDecision, AccessRule, ApiAccess, ApplicationOptions, ClaimMapping, ForwardAuth, IdRanges,

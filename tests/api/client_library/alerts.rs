@@ -15,6 +15,11 @@ pub(super) async fn call_all(account: &Account) {
     assert_eq!((alert.kind.as_str(), alert.user), ("repeated_failures", Some(user)));
     account.dismiss_alert(&alert.id).await.unwrap();
 
+    account.block_address("2001:db8::1").await.unwrap();
+    let blocked = account.blocked_addresses().await.unwrap().value.items.remove(0);
+    assert_eq!(blocked.address, "2001:db8::/64");
+    account.unblock_address(&blocked.address).await.unwrap();
+
     account.users().delete(user).await.unwrap();
     account.set_alerts(usual).await.unwrap();
 }

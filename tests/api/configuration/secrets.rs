@@ -53,7 +53,7 @@ async fn every_changed_secret_is_drift_and_is_masked() {
     assert_eq!(fields.collect::<Vec<_>>(), vec![&json!({"old": "(secret)", "new": "(secret)"}); secrets]);
 
     rotated["identity_providers"]["apple"]["private_key"] =
-        rcgen::KeyPair::generate().unwrap().serialize_pem().into();
+        rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap().serialize_pem().into();
     rotated["password_source"]["until"] = root.ask("GET", "/password-source").await.json["until"].take();
     let applied = root.apply(&rotated).await.is(200).json;
     assert_eq!(applied["changes"][0]["fields"], json!({"private_key": {"old": null, "new": "(secret)"}}));

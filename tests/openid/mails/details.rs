@@ -65,3 +65,13 @@ async fn an_administrator_reads_who_has_registered() {
     let text = post.letter(&account.email, "needs approval").await.text;
     assert!(text.contains("Requested by: Ann Lee"), "{text}");
 }
+
+#[tokio::test]
+async fn a_host_name_with_an_underscore_gets_its_email() {
+    let post = Post::new();
+    let account = Account::open(&post).await;
+    let email = address("ann").replace('@', "@in_house.");
+
+    account.send(&post, 0, "POST", "/invitations", json!({"emails": [email]})).await.is(201);
+    post.letter(&email, "Your invitation").await;
+}

@@ -37,14 +37,14 @@ const MAX_RESPONSE_BYTES: usize = 256 * 1024;
 
 impl LineByLine {
     pub(super) async fn connect(server: impl ToSocketAddrs) -> io::Result<Self> {
-        let tcp = TcpStream::connect(server).await?;
+        let tcp = open(server).await?;
         Ok(Self::new(tcp.peer_addr()?, Box::new(tcp)))
     }
 
     /// With TLS from the first byte on. lettre does that only on a connection of its own.
     pub(super) async fn connect_with_tls(host: &str, port: u16) -> io::Result<Self> {
         let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
-        let tcp = TcpStream::connect((host, port)).await?;
+        let tcp = open((host, port)).await?;
         let peer = tcp.peer_addr()?;
 
         let tls = TlsConnector::from(load_system_tls()?).connect(name, tcp).await?;
@@ -54,6 +54,13 @@ impl LineByLine {
     fn new(peer: SocketAddr, stream: Box<dyn Stream>) -> Self {
         Self { stream: BufReader::new(stream), peer, response_bytes: 0 }
     }
+}
+
+/// lettre sends the end of a mail in a second write. That would wait until the server has acknowledged the first, often for 40 ms.
+async fn open(server: impl ToSocketAddrs) -> io::Result<TcpStream> {
+    let tcp = TcpStream::connect(server).await?;
+    tcp.set_nodelay(true)?;
+    Ok(tcp)
 }
 
 impl AsyncRead for LineByLine {

@@ -8,6 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use conclave_cluster::state::View;
 use lettre::Message;
+use lettre::address::Envelope;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
 
@@ -77,7 +78,11 @@ impl RenderedMail {
         let to = recipient::address(&mail.to)?;
         let sent_at = UNIX_EPOCH + Duration::from_millis(mail.created_at.0.min(LAST_DATE_MS));
         let header = HeaderName::new_from_ascii_str("Auto-Submitted");
+        let unaddressed = |_| Failure::Internal("an email has no sender or no recipient");
+        let envelope =
+            Envelope::new(Some(sender.from.email.clone()), vec![to.clone()]).map_err(unaddressed)?;
         let mut message = Message::builder()
+            .envelope(envelope)
             .message_id(Some(format!("<{id}@{}>", sender.from.email.domain())))
             .date(sent_at)
             .from(sender.from.clone())
@@ -97,7 +102,7 @@ impl RenderedMail {
             }
             None => parts.singlepart(SinglePart::html(page)),
         };
-        message.multipart(parts).map_err(|_| Failure::Internal("an email has no sender or no recipient"))
+        message.multipart(parts).map_err(unaddressed)
     }
 }
 

@@ -7,7 +7,12 @@ use crate::domain::{Action, Command, Effect, Email, Read, Rejection, mail};
 /// The address as SMTP needs it.
 pub(super) fn address(email: &Email) -> Result<Address, Rejection> {
     let rule = "no email can be sent to this address: check it for a misplaced dot, comma or bracket";
-    email.as_str().parse().map_err(|_| Rejection::invalid("email", rule))
+    let invalid = || Rejection::invalid("email", rule);
+    let (user, domain) = email.as_str().rsplit_once('@').ok_or_else(invalid)?;
+
+    // lettre rejects an underscore in a host name, but company networks have such names.
+    Address::new(user, domain.replace('_', "x")).map_err(|_| invalid())?;
+    Ok(Address::new_dangerous(user, domain))
 }
 
 /// Rejects an address to which an email would be queued, and then fail. A cluster without an SMTP server accepts all.

@@ -409,13 +409,7 @@ async fn transmit(connection: &mut AsyncSmtpConnection, message: &Message) -> Re
         let attempt = Attempt::Delayed(format!("{} in reply to DATA", go_on.code()));
         return Err(Fault { attempt, is_answered: false });
     }
-    reply(TAKING_TIMEOUT, connection.command(with_end(&message.formatted()))).await
-}
-
-/// The text of a mail after DATA (RFC 5321, section 4.5.2), in one write. lettre sends the end in a second write, which waits
-/// until the server has acknowledged the first: many servers do so after 40 ms.
-fn with_end(mail: &[u8]) -> String {
-    String::from_utf8_lossy(mail).replace("\r\n.", "\r\n..") + "\r\n.\r\n"
+    reply(TAKING_TIMEOUT, connection.message(&message.formatted())).await
 }
 
 async fn reply(
@@ -594,11 +588,6 @@ mod tests {
         assert!(matches!(client.send(&message()).await, Attempt::Sent(_)));
         let response = STANDARD.encode(format!("user=a\x01auth=Bearer {token}\x01\x01"));
         assert_eq!(mailbox.logins(), ["AUTH XOAUTH2", response.as_str()]);
-    }
-
-    #[test]
-    fn a_line_that_begins_with_a_dot_does_not_end_a_mail() {
-        assert_eq!(with_end(b"To: a\r\n\r\n.\r\n..b\r\n"), "To: a\r\n\r\n..\r\n...b\r\n\r\n.\r\n");
     }
 
     /// The server never answers the handshake, so only the injected line can end it before the timeout.
