@@ -71,7 +71,7 @@ state() { docker inspect -f '{{.State.Status}}' "$1"; }
 is_running() { local id; id=$(container "$1") && [ -n "$id" ] && [ "$(state "$id")" = running ]; }
 
 peers="${project}_peers"
-is_cut_off() { ! docker inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{println $name}}{{end}}' "$1" | grep -qx "$peers"; }
+is_cut_off() { ! docker inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{println $name}}{{end}}' "$1" | grep -x "$peers" > /dev/null; }
 
 # The argument of kill and partition: the container of a node that is there.
 chosen() {

@@ -81,7 +81,7 @@ stage() {
   "$BIN" completions fish > "$share/fish/vendor_completions.d/conclave.fish"
   "$BIN" man "$share/man/man1" > /dev/null
   gzip -9n "$share"/man/man1/*.1
-  cp -r --no-preserve=mode "$here/docs" "$share/doc/conclave"
+  cp -R --no-preserve=mode "$here/docs" "$share/doc/conclave"
   # One file, because minimal Debian and Ubuntu systems install only `copyright` of a package's documentation.
   { cat "$here/LICENSE"; echo; cat "$NOTICES"; } > "$share/doc/conclave/copyright"
 }

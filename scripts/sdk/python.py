@@ -64,9 +64,9 @@ def client_module(api: model.Api, *, is_async: bool) -> str:
         for operation in api.operations
         for is_pager in ([False, True] if operation.page_item or operation.search_result else [False])
     )
-    typing = ", ".join(name for name in ("Any", "Literal", "cast") if re.search(rf"\b{name}[][(:]", methods))
+    typing = ", ".join(name for name in ("Any", "Literal", "Unpack", "cast") if re.search(rf"\b{name}[][(:]", methods))
     return f'''{NOTICE}from collections.abc import {prefix}Generator, {prefix}Iterator
-from typing import {typing}, Unpack
+from typing import {typing}
 
 from . import types
 from .{module} import {prefix}BaseClient

@@ -73,7 +73,7 @@ pub(crate) fn tagged(revision: u64, tag: u64, status: StatusCode, body: &impl Se
 /// A reply about a new resource, with its location.
 pub fn created(revision: u64, tag: u64, location: &str, body: &impl Serialize) -> Response {
     let mut response = tagged(revision, tag, StatusCode::CREATED, body);
-    if let Ok(location) = HeaderValue::from_str(location) {
+    if let Ok(location) = HeaderValue::from_bytes(location.as_bytes()) {
         response.headers_mut().insert(LOCATION, location);
     }
     response

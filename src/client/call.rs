@@ -143,7 +143,7 @@ impl<T, K> Call<T, K> {
 
     fn header(mut self, name: reqwest::header::HeaderName, value: &str, wrong: &'static str) -> Self {
         self.request = self.request.and_then(|mut request| {
-            request.headers.insert(name, HeaderValue::from_str(value).map_err(|_| wrong)?);
+            request.headers.insert(name, HeaderValue::from_bytes(value.as_bytes()).map_err(|_| wrong)?);
             Ok(request)
         });
         self

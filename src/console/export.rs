@@ -105,7 +105,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     spawn_stream(export.run(beginning, reading));
     let mut response = stream::reply("application/json", parts);
     let name = format!("attachment; filename=\"user-{id}.json\"");
-    let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
+    let name = HeaderValue::from_bytes(name.as_bytes()).map_err(|_| Problem::internal())?;
     response.headers_mut().insert(CONTENT_DISPOSITION, name);
     Ok(response)
 }

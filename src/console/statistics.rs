@@ -182,7 +182,7 @@ async fn export(page: &Page<'_>) -> Answer {
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/csv; charset=utf-8"));
     let name = format!("attachment; filename=\"statistics-{}-{period}.csv\"", page.account);
-    let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
+    let name = HeaderValue::from_bytes(name.as_bytes()).map_err(|_| Problem::internal())?;
     headers.insert(CONTENT_DISPOSITION, name);
     Ok(response)
 }

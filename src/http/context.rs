@@ -80,7 +80,7 @@ mod tests {
     fn only_sane_ids_are_taken_over() {
         let id = |value: &str| {
             let mut headers = HeaderMap::new();
-            headers.insert(REQUEST_ID, value.parse().unwrap());
+            headers.insert(REQUEST_ID, value.as_bytes().try_into().unwrap());
             request_id(&headers)
         };
         assert_eq!(&*id("abc-DEF_1.2"), "abc-DEF_1.2");

@@ -338,7 +338,7 @@ pub const CLOCK_SKEW: Duration = Duration::from_hours(1);
 const DAY: Duration = Duration::from_hours(24);
 const AUTHORITY_VALIDITY: Duration = DAY.saturating_mul(3653);
 
-/// The default of rcgen is P-384, whose handshakes are several times slower.
+/// Requests for certificates must have P-256 keys, and the default of rcgen is another curve.
 fn generate_key() -> Result<KeyPair, rcgen::Error> {
     KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
 }

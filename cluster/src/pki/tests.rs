@@ -70,7 +70,7 @@ fn the_serial_number_that_tls_sees_is_the_one_that_is_revoked() {
 #[test]
 fn what_a_request_says_of_itself_is_not_believed() {
     let authority = authority();
-    let key = KeyPair::generate().unwrap();
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let greedy = CertificateParams::new([authority.cluster().node_name(NodeId(1))]).unwrap();
     let request = greedy.serialize_request(&key).unwrap().pem().unwrap();
     let signed = authority.sign(NodeId(4), &request, Authority::NODE_VALIDITY, NOW).unwrap();

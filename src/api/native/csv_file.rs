@@ -10,7 +10,7 @@ use crate::http::stream;
 
 pub(super) fn reply(name: &str, file: Outgoing) -> Answer {
     let disposition = format!("attachment; filename=\"{name}\"");
-    let disposition = HeaderValue::from_str(&disposition).map_err(|_| Problem::internal())?;
+    let disposition = HeaderValue::from_bytes(disposition.as_bytes()).map_err(|_| Problem::internal())?;
 
     let mut response = stream::reply("text/csv; charset=utf-8", file.parts);
     response.headers_mut().insert(REVISION, HeaderValue::from(file.revision));

@@ -93,7 +93,8 @@ pub async fn download(
         query.settings(caller, rows).map_err(|rejection| ExportError::Invalid(rejection.into()))?;
     let format = settings.format;
     let name = format!("attachment; filename=\"{}\"", format.file_name(settings.name()));
-    let name = HeaderValue::from_str(&name).map_err(|_| ExportError::Invalid(Problem::internal()))?;
+    let name =
+        HeaderValue::from_bytes(name.as_bytes()).map_err(|_| ExportError::Invalid(Problem::internal()))?;
     let reading = begin_long_read(&api.app, caller).map_err(ExportError::Invalid)?;
     let export =
         Export { caller: caller.clone(), settings, rows: rows.clone(), describe_client: client_json };

@@ -185,7 +185,10 @@ pub fn download(
     let mut response = file.into_response();
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
-    headers.insert(CONTENT_DISPOSITION, HeaderValue::from_str(&name).map_err(|_| Problem::internal())?);
+    headers.insert(
+        CONTENT_DISPOSITION,
+        HeaderValue::from_bytes(name.as_bytes()).map_err(|_| Problem::internal())?,
+    );
     headers.insert(REVISION, HeaderValue::from(rows.revision()));
     Ok(response)
 }

@@ -293,7 +293,8 @@ fn cached(mut response: Response) -> Response {
 pub fn redirect(to: &str) -> Result<Response, Problem> {
     let mut response = Response::default();
     *response.status_mut() = StatusCode::SEE_OTHER;
-    let to = HeaderValue::from_str(to).map_err(|_| Failure::Internal("a URL is not a valid header value"))?;
+    let to = HeaderValue::from_bytes(to.as_bytes())
+        .map_err(|_| Failure::Internal("a URL is not a valid header value"))?;
     response.headers_mut().insert(LOCATION, to);
     Ok(response)
 }

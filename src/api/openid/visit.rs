@@ -414,7 +414,8 @@ pub fn set_cookie(
     let secure = if is_secure { "; Secure" } else { "" };
     let max_age = max_age.map_or_default(|seconds| format!("; Max-Age={seconds}"));
     let text = format!("{name}={value}; Path=/; HttpOnly; SameSite=Lax{secure}{max_age}");
-    let text = HeaderValue::from_str(&text).map_err(|_| Failure::Internal("a cookie that is no header"))?;
+    let text = HeaderValue::from_bytes(text.as_bytes())
+        .map_err(|_| Failure::Internal("a cookie that is no header"))?;
     response.headers_mut().append(SET_COOKIE, text);
     Ok(())
 }

@@ -71,6 +71,9 @@ pub(super) fn is_common(password: &Password, names: &[String]) -> bool {
 /// zxcvbn counts a word as its position in a list of at most 30,000, plus one guess.
 const COMMON_GUESSES: u64 = 30_001;
 
+/// That of `u64::MAX`, where the number of guesses ends.
+const MAX_GUESSES_LOG10: f64 = 64.0 * std::f64::consts::LOG10_2;
+
 /// The length of a year and a sign. Guessing a longer tail takes more guesses than a common word.
 const DRESSING_CHARS: usize = 5;
 
@@ -126,7 +129,7 @@ impl Estimate {
         Self {
             score: entropy.score().into(),
             guesses: entropy.guesses(),
-            guesses_log10: entropy.guesses_log10(),
+            guesses_log10: entropy.guesses_log10().min(MAX_GUESSES_LOG10),
             is_known: !entropy.sequence().iter().any(|part| part.pattern == MatchPattern::BruteForce),
         }
     }

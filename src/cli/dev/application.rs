@@ -407,7 +407,7 @@ fn page(status: StatusCode, page: &impl Template) -> Response {
 
 fn redirect(to: &str) -> Response {
     let mut response = StatusCode::SEE_OTHER.into_response();
-    if let Ok(to) = HeaderValue::from_str(to) {
+    if let Ok(to) = HeaderValue::from_bytes(to.as_bytes()) {
         response.headers_mut().insert(LOCATION, to);
     }
     response

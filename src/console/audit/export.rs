@@ -94,7 +94,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     };
     let mut response = stream::reply(content_type, parts);
     let name = format!("attachment; filename=\"audit-{account}-{}.{extension}\"", log.text());
-    let name = HeaderValue::from_str(&name).map_err(|_| Problem::internal())?;
+    let name = HeaderValue::from_bytes(name.as_bytes()).map_err(|_| Problem::internal())?;
     response.headers_mut().insert(CONTENT_DISPOSITION, name);
     Ok(response)
 }

@@ -88,7 +88,7 @@ async fn end(me: &Me<'_>, action: Action) -> Answer {
 
 /// The common name of a browser with this `User-Agent`.
 pub(super) fn browser_of(agent: &str) -> Option<String> {
-    let headers = HeaderMap::from_iter([(USER_AGENT, HeaderValue::from_str(agent).ok()?)]);
+    let headers = HeaderMap::from_iter([(USER_AGENT, HeaderValue::from_bytes(agent.as_bytes()).ok()?)]);
     Some(suggested_name(&headers)).filter(|name| !name.is_empty())
 }
 

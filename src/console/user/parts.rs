@@ -262,7 +262,7 @@ fn application_of(about: &About<'_>, session: &Session) -> Option<String> {
 
 /// The common name of a browser with this `User-Agent`.
 fn browser_of(agent: &str) -> Option<String> {
-    let headers = HeaderMap::from_iter([(USER_AGENT, HeaderValue::from_str(agent).ok()?)]);
+    let headers = HeaderMap::from_iter([(USER_AGENT, HeaderValue::from_bytes(agent.as_bytes()).ok()?)]);
     Some(suggested_name(&headers)).filter(|name| !name.is_empty())
 }
 

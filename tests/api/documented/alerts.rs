@@ -18,6 +18,11 @@ pub(super) async fn ask_all(asker: &mut Asker<'_>) {
     let id = listed["items"][0]["id"].as_str().unwrap();
     asker.ask(&at("DELETE ../alerts/{alert}"), &[("alert", id)], None, 204).await;
 
+    let attacker = [("address", "203.0.113.7")];
+    asker.ask(&at("PUT ../blocked-addresses/{address}"), &attacker, None, 204).await;
+    asker.ask(&at("GET ../blocked-addresses"), &[], None, 200).await;
+    asker.ask(&at("DELETE ../blocked-addresses/{address}"), &attacker, None, 204).await;
+
     asker.ask(&at("DELETE ../users/{user}"), &[("user", "guessed")], None, 204).await;
     asker.ask(&at("PATCH ../settings"), &[], Some(json!({"alerts": null})), 200).await;
 }

@@ -51,7 +51,7 @@ async fn an_invitation_leads_from_a_passkey_to_the_application() {
     assert!(post.letter(&email, "Your invitation").await.text.contains("App: Orders"));
 
     let factors = format!("/oidc/{}/factors", account.id);
-    let (_, factor) = hidden(&tab.page).into_iter().find(|(name, _)| name == "factor").unwrap();
+    let factor = tab.page.split("name=\"factor\" value=\"").nth(1).unwrap()[..36].to_owned();
     tab.go("POST", &factors, &[("step", "remove"), ("factor", &factor)]).await.says("You need this passkey");
     tab.open(&format!("/oidc/{}/reset", account.id)).await.says(&format!("value=\"{email}\""));
     let mails = account.ask(&post, 2, "GET", "/mail").await.is(200);

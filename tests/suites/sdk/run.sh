@@ -34,6 +34,6 @@ cd "$work/oldest"
 echo '{"type": "module"}' > package.json
 version=$("$bin" --version)
 npm install --prefer-offline --no-audit --no-fund "./conclave-iam-${version#conclave }.tgz" typescript@4.8.4 jose@4.11.4
-cp -r "$npm_project/tests" node_modules/conclave-iam/sample .
+cp -R "$npm_project/tests" node_modules/conclave-iam/sample .
 npx tsc -p tests/tsconfig.browser.json --target ES2020 --skipDefaultLibCheck
 node --no-warnings --test --test-reporter dot tests/unit/verifier.test.js

@@ -36,7 +36,7 @@ base=/v1/accounts/$account
 expect 201 POST "$two$base/roles" "$root_token" '{"name":"deployer","permissions":["deploy:*"]}' > /dev/null
 expect 200 PUT "$one$base/users/dev@example.com/roles/deployer" "$root_token" > /dev/null
 for url in "${urls[@]}"; do
-  expect 200 GET "$url$base/check?permission=deploy:prod" "$token" | grep -q '"allowed":true' || die "not allowed on $url"
+  expect 200 GET "$url$base/check?permission=deploy:prod" "$token" | grep '"allowed":true' > /dev/null || die "not allowed on $url"
 done
 say "made a user, a role and a membership; all three nodes allow what the role allows"
 

@@ -28,8 +28,11 @@ build_image() {
     chown -R "$owner" "$destination"
   done < <(grep '^COPY ' "$here/Dockerfile")
 
-  # A development build is not static.
-  for library in $(ldd "$bin" 2> /dev/null | grep -o '/[^ ]*' || true); do install -D "$library" "$image$library"; done
+  # A development build is not static. The image has no ld.so.cache, so its libraries also go where the loader looks by default.
+  for library in $(ldd "$bin" 2> /dev/null | grep -o '/[^ ]*' || true); do
+    install -D "$library" "$image$library"
+    install -D -t "$image/usr/lib" "$library"
+  done
 }
 
 # named_volume NAME PATH: creates $work/NAME for PATH. Docker fills a new volume with what the image has there.

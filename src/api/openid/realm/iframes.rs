@@ -27,7 +27,7 @@ fn show_script(script: &str) -> Answer {
     let page = format!("<!doctype html><title>Conclave</title><script>{script}</script>");
     let policy =
         format!("default-src 'none'; script-src 'sha256-{}'", STANDARD.encode(Sha256::digest(script)));
-    let policy = HeaderValue::try_from(policy).map_err(|_| Problem::internal())?;
+    let policy = HeaderValue::from_bytes(policy.as_bytes()).map_err(|_| Problem::internal())?;
 
     let mut response = crate::http::response(StatusCode::OK, "text/html; charset=utf-8", page.into());
     response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);

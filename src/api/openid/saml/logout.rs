@@ -131,7 +131,7 @@ fn frames_page(visit: &Visit<'_>, requests: &[Outgoing], next: String) -> Answer
          script-src 'sha256-{SCRIPT_HASH}'; frame-src 'self' {}",
         origins.join(" ")
     );
-    let policy = HeaderValue::from_str(&policy)
+    let policy = HeaderValue::from_bytes(policy.as_bytes())
         .map_err(|_| Failure::Internal("a policy is not a valid header value"))?;
     let mut response = visit.show(StatusCode::OK, &Frames { frame: visit.frame(None)?, requests, next })?;
     response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);

@@ -1,10 +1,8 @@
-//! A connection that hands out at most one line per read, and limits each response.
+//! A connection that hands out at most one line per read.
 //!
 //! lettre keeps its read buffer when it starts TLS. Plain text that an attacker has put behind the response to STARTTLS would
 //! then be read as responses inside TLS (RFC 3207, section 4.2). With this connection, such text never reaches that buffer, and
 //! makes the handshake fail.
-//!
-//! lettre checks the length of a line only at its end, so a line without one would fill the memory.
 
 use std::fmt::Debug;
 use std::io;
@@ -24,16 +22,11 @@ use crate::app::outbound::load_system_tls;
 pub(super) struct LineByLine {
     stream: BufReader<Box<dyn Stream>>,
     peer: SocketAddr,
-    /// What was read since the last write.
-    response_bytes: usize,
 }
 
 trait Stream: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Debug + Send + Sync + Unpin> Stream for S {}
-
-/// More than lettre accepts of a response, and than rustls of a handshake.
-const MAX_RESPONSE_BYTES: usize = 256 * 1024;
 
 impl LineByLine {
     pub(super) async fn connect(server: impl ToSocketAddrs) -> io::Result<Self> {
@@ -52,7 +45,7 @@ impl LineByLine {
     }
 
     fn new(peer: SocketAddr, stream: Box<dyn Stream>) -> Self {
-        Self { stream: BufReader::new(stream), peer, response_bytes: 0 }
+        Self { stream: BufReader::new(stream), peer }
     }
 }
 
@@ -69,24 +62,18 @@ impl AsyncRead for LineByLine {
         cx: &mut Context<'_>,
         to: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.response_bytes > MAX_RESPONSE_BYTES {
-            return Poll::Ready(Err(io::Error::other("the response is too long")));
-        }
-
         let received = ready!(Pin::new(&mut self.stream).poll_fill_buf(cx))?;
         let line = received.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
         let part = line.get(..to.remaining()).unwrap_or(line);
         to.put_slice(part);
         let length = part.len();
         Pin::new(&mut self.stream).consume(length);
-        self.response_bytes += length;
         Poll::Ready(Ok(()))
     }
 }
 
 impl AsyncWrite for LineByLine {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.response_bytes = 0;
         Pin::new(&mut self.stream).poll_write(cx, bytes)
     }
 

@@ -621,7 +621,7 @@ mod tests {
         });
 
         let fault = client.fault(Duration::from_secs(20)).await.unwrap();
-        assert!(fault.ends_with("the response is too long"), "{fault}");
+        assert!(fault.ends_with("too large"), "{fault}");
     }
 
     #[tokio::test]

@@ -12,7 +12,7 @@ pub(crate) fn check_delay(text: &str) {
     let names = ["retry-after", "date", "x-ratelimit-remaining", "x-ratelimit-reset"];
     let mut headers = HeaderMap::new();
     for (name, line) in names.into_iter().zip(text.split('\n')) {
-        let Ok(value) = HeaderValue::from_str(line) else { return };
+        let Ok(value) = HeaderValue::from_bytes(line.as_bytes()) else { return };
         headers.insert(name, value);
     }
 

@@ -63,7 +63,7 @@ impl Outbound {
         let mut headers = HeaderMap::new();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         for (name, value) in message.headers {
-            let value = HeaderValue::from_str(&value).map_err(io::Error::other)?;
+            let value = HeaderValue::from_bytes(value.as_bytes()).map_err(io::Error::other)?;
             headers.insert(HeaderName::from_static(name), value);
         }
         let has_credential = message.credential.is_some();

@@ -52,7 +52,7 @@ impl Outbound {
         let target = Target::parse(url)?.of(account);
         let mut request = target.request(method, body)?;
         for (name, value) in headers {
-            let mut value = HeaderValue::from_str(&value).map_err(io::Error::other)?;
+            let mut value = HeaderValue::from_bytes(value.as_bytes()).map_err(io::Error::other)?;
             value.set_sensitive(true);
             request.headers_mut().insert(name, value);
         }

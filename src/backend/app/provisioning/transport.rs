@@ -61,7 +61,7 @@ impl HttpTransport {
 
     fn prepare(&self, request: &Request) -> Result<LineRequest, NoResponse> {
         let bearer = Secret::new(format!("Bearer {}", self.token.expose()));
-        let mut authorization = HeaderValue::from_str(bearer.expose())
+        let mut authorization = HeaderValue::from_bytes(bearer.expose().as_bytes())
             .map_err(|_| NoResponse("the token cannot be sent in an HTTP header".to_owned()))?;
         authorization.set_sensitive(true);
 

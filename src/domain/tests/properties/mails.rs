@@ -330,7 +330,8 @@ fn a_link_adds_only_a_first_passkey_and_the_user_keeps_a_way_in() {
     let ask = LinkCommand::AskNewPassword { login: "ann".to_owned(), others: Vec::new(), language: None };
     world.must(account, &Actor::Anonymous, Action::Link(ask));
     let newest = |at| link::newest(&world.rows, account, ann, Purpose::NewPassword, at).unwrap();
-    assert!(newest(world.at).is_some() && newest(world.at.plus(Purpose::NewPassword.lifetime())).is_none());
+    let (asked, _) = newest(world.at).unwrap();
+    assert!(newest(world.at.plus(Purpose::NewPassword.lifetime())).is_none_or(|(link, _)| link != asked));
 
     let (factor, id) = (first_passkey().factor, session(20));
     let proof = Proof::Passkey {

@@ -1,6 +1,6 @@
 # Generated from openapi.json by `scripts/sdk.sh generate`. Do not edit.
 from collections.abc import AsyncGenerator, AsyncIterator
-from typing import Any, Literal, cast, Unpack
+from typing import Any, Literal, Unpack, cast
 
 from . import types
 from ._async_base import AsyncBaseClient
