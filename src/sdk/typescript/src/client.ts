@@ -46,7 +46,7 @@ export class Client extends Operations {
   }
 
   protected async *items<T>(operation: Operation, options?: ReadOptions): AsyncGenerator<T, void, undefined> {
-    for (let { query } = operation; ; ) {
+    for (let { query } = operation; ;) {
       const page = await this.call<{ items: T[]; next?: string | null }>({ ...operation, query }, options);
       if (!Array.isArray(page?.items)) throw missingField("items");
       yield* page.items;
@@ -62,7 +62,7 @@ export class Client extends Operations {
     const search = operation.json as { page?: { limit?: number | null } | null };
     if (search?.page?.limit === 0) throw new TypeError("`page.limit` must be above 0, or the pages never end.");
 
-    for (let json: object = search; ; ) {
+    for (let json: object = search; ;) {
       const found = await this.call<{ results: T[]; page?: { next_token?: string } }>({ ...operation, json }, options);
       if (!Array.isArray(found?.results)) throw missingField("results");
       yield* found.results;
