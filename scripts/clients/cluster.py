@@ -146,6 +146,7 @@ class Cluster:
         """For every server of this machine that is a part of the test: `site.pem` has the key too."""
         folder = self.folder
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=Test CA",
+            "-addext", "keyUsage=critical,keyCertSign",
             "-keyout", str(folder / "ca.key"), "-out", str(self.ca))  # fmt: skip
         run("openssl", "req", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost",
             "-keyout", str(folder / "site.key"), "-out", str(folder / "site.csr"))  # fmt: skip

@@ -4,7 +4,7 @@
 # certificates DIRECTORY [NAMES]: writes ca.pem, and server.pem and server.key for these alternative names, or for 127.0.0.1.
 certificates() {
   local key=(-newkey rsa:2048 -nodes -days 2)
-  openssl req -x509 "${key[@]}" -subj '/CN=Example CA' -keyout "$1/ca.key" -out "$1/ca.pem" 2> /dev/null
+  openssl req -x509 "${key[@]}" -subj '/CN=Example CA' -addext keyUsage=critical,keyCertSign -keyout "$1/ca.key" -out "$1/ca.pem" 2> /dev/null
   openssl req -x509 "${key[@]}" -subj /CN=directory -CA "$1/ca.pem" -CAkey "$1/ca.key" -addext "subjectAltName=${2:-IP:127.0.0.1}" \
     -addext basicConstraints=CA:FALSE -keyout "$1/server.key" -out "$1/server.pem" 2> /dev/null
 }
