@@ -50,4 +50,6 @@ for name in staff:
     add(name.replace("staff", "desk"), "group", member=f"CN={name},{USERS}")
 hide(["member"], "(objectClass=group)")
 hide(["mail", "accountExpires", "pwdLastSet", "primaryGroupID"], "(mail=*)")
+# A connection test reads only 100 users, in the order of their random GUIDs.
+hide(["pwdLastSet"], "(&(objectClass=user)(cn=user*))")
 domain.transaction_commit()
