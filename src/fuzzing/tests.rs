@@ -4,7 +4,7 @@
 //! line. `tests/run fuzz` runs the same guided by coverage, for hours if wanted; what it finds becomes a seed.
 //! `FUZZ_SEED=<number>` runs the mutations of another seed, `FUZZ_TIMES=<number>` so many times as many,
 //! `FUZZ_TARGET=<name>` one target only. An input at which the process dies (a stack that is used up) is the content
-//! of `target/debug/deps/fuzzed.last`.
+//! of `fuzzed.last`, beside the test executable.
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};

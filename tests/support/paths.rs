@@ -16,10 +16,10 @@ pub(crate) fn program_path() -> PathBuf {
 
 /// A directory for data that outlives a test: `tmp` in the build directory, or the system's for a copied executable.
 pub(crate) fn scratch_directory() -> PathBuf {
-    // Cargo runs BUILD/PROFILE/deps/NAME.
+    // Cargo runs BUILD/PROFILE/build/PACKAGE/HASH/out/NAME.
     let executable = env::current_exe().unwrap();
-    let deps = executable.parent().filter(|parent| parent.ends_with("deps"));
-    let directory = match deps.and_then(|deps| deps.ancestors().nth(2)) {
+    let out = executable.parent().filter(|parent| parent.ends_with("out"));
+    let directory = match out.and_then(|out| out.ancestors().nth(5)) {
         Some(build) => build.join("tmp"),
         None => env::temp_dir().join("conclave-tests"),
     };

@@ -2,7 +2,7 @@
 # Runs a test binary for cargo, and prints its wall and CPU time, and the wall time of each test.
 
 # Doctests accept no options.
-[[ $1 == */deps/* ]] || exec "$@"
+[[ $1 == */build/*/out/* ]] || exec "$@"
 
 name=${1##*/}
 TIMEFORMAT="time: %0R s, with %0U + %0S s of CPU time (user + system): ${name%-*}"
