@@ -11,7 +11,7 @@ from ._client import Client
 from ._errors import ApiError, ConclaveError, InvalidTokenError, RevokedTokenError, UnavailableError
 from ._events import Event
 from ._guard import AccessDeniedError
-from ._principal import Claims, Principal
+from ._principal import Claims, Organization, Principal
 from ._verifier import Verifier
 from ._version import __version__
 
@@ -24,6 +24,7 @@ __all__ = [
     "ConclaveError",
     "Event",
     "InvalidTokenError",
+    "Organization",
     "Principal",
     "ResponseInfo",
     "RevokedTokenError",

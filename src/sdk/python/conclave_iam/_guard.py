@@ -13,7 +13,7 @@ import anyio.to_thread
 from ._errors import ApiError, ConclaveError, InvalidTokenError, log
 from ._online import check_active, is_allowed
 from ._principal import Claims, Principal
-from ._verifier import BOUND, Verifier
+from ._verifier import BOUND, NO_ORGANIZATION, Verifier
 from .types import Check
 
 type Names = str | Iterable[str]
@@ -116,6 +116,23 @@ def any_role(names: tuple[Names, ...]) -> Rule:
             raise _missing(principal, "roles", "This requires one of the roles", roles)
 
     return rule
+
+
+def in_organization(parameter: str | None, names: Names | None) -> Callable[[Mapping[str, object]], Rule]:
+    """The rule for the path parameters of a request. `parameter` names the one with the organization's ID or slug."""
+    roles = None if names is None else _flatten((names,))
+
+    def rule(principal: Principal, path: Mapping[str, object]) -> None:
+        is_user(principal)
+        own = principal.organization
+        if own is None:
+            raise AccessDeniedError(403, "forbidden", NO_ORGANIZATION)
+        if parameter is not None and str(path[parameter]) not in (own.id, own.slug):
+            raise AccessDeniedError(403, "forbidden", "The token is for another organization.")
+        if roles and own.roles.isdisjoint(roles):
+            raise AccessDeniedError(403, "forbidden", f"This requires one of the roles: {', '.join(roles)}")
+
+    return lambda path: lambda principal: rule(principal, path)
 
 
 def all_scopes(names: tuple[Names, ...]) -> Rule:

@@ -7,6 +7,15 @@ type Claims = dict[str, Any]
 
 
 @dataclass(frozen=True)
+class Organization:
+    """The organization that a user has signed in to, with the user's roles there."""
+
+    id: str
+    slug: str
+    roles: frozenset[str]
+
+
+@dataclass(frozen=True)
 class Principal:
     """A user or a machine, as it was when its token was issued."""
 
@@ -18,6 +27,7 @@ class Principal:
     roles: frozenset[str]
     scopes: frozenset[str]
     claims: Claims = field(repr=False, compare=False)
+    organization: Organization | None = None
 
     @classmethod
     def from_claims(cls, claims: Claims) -> Principal:
@@ -38,7 +48,17 @@ class Principal:
             roles=_read_roles(claims),
             scopes=frozenset(scopes),
             claims=claims,
+            organization=read_organization(claims),
         )
+
+
+def read_organization(claims: Claims) -> Organization | None:
+    # For an API that does not use organizations, these could be claim mappings of any type.
+    match claims:
+        case {"org_id": str(id), "org_name": str(slug), "org_roles": list(roles)}:
+            return Organization(id, slug, frozenset(role for role in roles if isinstance(role, str)))
+        case _:
+            return None
 
 
 def _read_roles(claims: Claims) -> frozenset[str]:

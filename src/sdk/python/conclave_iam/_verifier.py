@@ -6,7 +6,7 @@ from ._cache import WouldBlock
 from ._client import Client
 from ._errors import InvalidTokenError
 from ._keys import Keys, is_v1_token
-from ._principal import Claims
+from ._principal import Claims, read_organization
 from ._process import PerProcess
 from ._status import StatusLists
 
@@ -23,6 +23,7 @@ class Verifier:
         require_status: bool = False,
         leeway: float = 5,
         keycloak_format: bool = False,
+        require_organization: bool = False,
     ) -> None:
         """Sends no request yet. `client` names the nodes and the account, and needs no credentials.
 
@@ -30,6 +31,7 @@ class Verifier:
         account's by default; `keystone-auth` selects the tokens of `/api/v1`. `require_status` rejects tokens that have
         no status list. `leeway` is how many seconds the cluster's clock may be ahead; it never extends a token's life.
         `keycloak_format` also accepts the access tokens of clients with `token_format: "keycloak"`.
+        `require_organization` rejects tokens that are not for an organization.
         """
         if not isinstance(client, Client):
             raise TypeError("a Verifier requires a Client, also in asynchronous code")
@@ -38,6 +40,7 @@ class Verifier:
         self.client = client
         self._audience, self._require_status = audience, require_status
         self._keycloak_format = keycloak_format
+        self._require_organization = require_organization
         self._profile = "keystone" if issuer == "keystone-auth" else "v1" if audience == "conclave" else "oidc"
         self._keys = PerProcess(lambda: Keys(client, issuer, leeway, is_oidc=self._profile == "oidc"))
         self._lists = PerProcess(lambda: StatusLists(client, self._keys.get()))
@@ -69,6 +72,8 @@ class Verifier:
             raise
         if "cnf" in claims:
             raise InvalidTokenError(BOUND)
+        if self._require_organization and not read_organization(claims):
+            raise InvalidTokenError(NO_ORGANIZATION)
         if "status" in claims:
             self._lists.get().check(claims["status"], block=block)
         elif self._require_status:
@@ -77,5 +82,6 @@ class Verifier:
 
 
 BOUND = "The token is bound to a key (DPoP), but only bearer tokens are accepted."
+NO_ORGANIZATION = "The token is not for an organization. Sign in with the parameter organization."
 NO_STATUS = "The token has no status claim. Enable the account setting status_lists, and get a new token."
 _V1_TOKEN = 'The token is from a sign-in at /v1. Only a verifier with audience="conclave" accepts it.'

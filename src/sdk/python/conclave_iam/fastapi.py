@@ -64,6 +64,22 @@ def require_roles(*roles: Names) -> Callable[..., Awaitable[Principal]]:
     return dependency
 
 
+def require_organization(
+    parameter: str | None = None, *, roles: Names | None = None
+) -> Callable[..., Awaitable[Principal]]:
+    """Requires a user who has signed in to an organization, and returns the user.
+
+    `parameter` is the path parameter that must have its ID or slug. With `roles`, the user needs any of them there.
+    """
+    rule_for = _guard.in_organization(parameter, roles)
+
+    async def dependency(request: Request, user: Annotated[Principal, Depends(get_current_user)]) -> Principal:
+        rule_for(request.path_params)(user)
+        return user
+
+    return dependency
+
+
 def require_scopes(*scopes: Names) -> Callable[..., Awaitable[Claims]]:
     """Requires all of the scopes, and returns the claims."""
     return _claims_if(_guard.all_scopes(scopes))

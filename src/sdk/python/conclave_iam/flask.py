@@ -57,6 +57,17 @@ def require_roles[View: Callable[..., Any]](*roles: Names) -> Callable[[View], V
     return _require(_guard.any_role(roles))
 
 
+def require_organization[View: Callable[..., Any]](
+    parameter: str | None = None, *, roles: Names | None = None
+) -> Callable[[View], View]:
+    """Requires a user who has signed in to an organization.
+
+    `parameter` is the path parameter that must have its ID or slug. With `roles`, the user needs any of them there.
+    """
+    rule_for = _guard.in_organization(parameter, roles)
+    return lambda view: _protect(view, lambda caller, path: caller.principal(rule_for(path)))
+
+
 def require_scopes[View: Callable[..., Any]](*scopes: Names) -> Callable[[View], View]:
     """Requires all of the scopes."""
     return _require(_guard.all_scopes(scopes))

@@ -41,6 +41,14 @@ def test_who_passes_where(send, issuer):
         assert [one.json()["id"] if one.is_success else one.status_code for one in responses] == expected
 
 
+def test_a_token_opens_only_its_own_organization(send, issuer):
+    editor = issuer.token(org_id="7f3a", org_name="acme", org_roles=["editor"])
+    viewer = issuer.token(org_id="7f3a", org_name="acme", org_roles=["viewer"], roles=["editor"])
+    assert [send("organization", editor, one).status_code for one in ("acme", "7f3a", "globex")] == [200, 200, 403]
+    assert [send(route, viewer, "acme").status_code for route in ("any-organization", "organization")] == [200, 403]
+    assert [send("any-organization", token).status_code for token in (issuer.token(), None)] == [403, 401]
+
+
 def test_a_rejection_says_why(send, issuer):
     assert send("token", None).headers["www-authenticate"] == "Bearer"
     detail = send("scopes", issuer.token(scope="read")).json()["detail"]

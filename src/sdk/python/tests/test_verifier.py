@@ -9,7 +9,7 @@ import jwt
 import pytest
 from fakes import API, LIST, problem, settle
 
-from conclave_iam import InvalidTokenError, Principal, RevokedTokenError, UnavailableError
+from conclave_iam import InvalidTokenError, Organization, Principal, RevokedTokenError, UnavailableError
 
 
 @pytest.mark.parametrize(
@@ -42,6 +42,16 @@ def test_what_the_issuer_did_not_sign_is_rejected(issuer):
     for token in (None, b"a.b.c", "", "a.b.c", "ü.\ud800.", altered, jwt.encode(claims, None, "none", header)):
         with pytest.raises(InvalidTokenError):
             issuer.verifier().verify(token)
+
+
+def test_a_verifier_can_require_an_organization(issuer):
+    verifier = issuer.verifier(require_organization=True)
+    claims = verifier.verify(issuer.token(org_id="7f3a", org_name="acme", org_roles=["editor"]))
+    assert Principal.from_claims(claims).organization == Organization("7f3a", "acme", frozenset({"editor"}))
+    for token in (issuer.token(), issuer.token(org_id=7)):
+        assert Principal.from_claims(issuer.verifier().verify(token)).organization is None
+        with pytest.raises(InvalidTokenError, match="not for an organization"):
+            verifier.verify(token)
 
 
 def test_a_token_of_an_unsupported_kind_is_told_the_cause(issuer):

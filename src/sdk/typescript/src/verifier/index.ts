@@ -18,6 +18,13 @@ export interface VerifierOptions {
   requireStatus?: boolean | undefined;
   /** Also accepts the access tokens of clients with `token_format: "keycloak"`. */
   keycloakFormat?: boolean | undefined;
+  /** Rejects tokens that are not for an organization. */
+  requireOrganization?: boolean | undefined;
+}
+
+export interface VerifyOptions {
+  /** Rejects tokens that are not for the organization with this ID or slug. */
+  organization: string;
 }
 
 /** The claims of an access token (RFC 9068). Times are seconds since 1970. */
@@ -35,6 +42,10 @@ export interface Claims {
   /** As they were when the token was issued. */
   roles?: string[];
   groups?: string[];
+  /** The ID and the slug of the organization that the user has signed in to, and the user's roles there. */
+  org_id?: string;
+  org_name?: string;
+  org_roles?: string[];
   kind?: "root" | "user" | "service-account";
   username?: string;
   email?: string;
@@ -56,6 +67,7 @@ export class Verifier {
   private readonly audience: string;
   private readonly requireStatus: boolean;
   private readonly keycloakFormat: boolean;
+  private readonly requireOrganization: boolean;
   private readonly keys: KeySet;
   private readonly lists: StatusLists;
 
@@ -68,12 +80,13 @@ export class Verifier {
     this.audience = audience;
     this.requireStatus = options.requireStatus ?? false;
     this.keycloakFormat = options.keycloakFormat ?? false;
+    this.requireOrganization = options.requireOrganization ?? false;
     this.keys = new KeySet(transport, client.account, audience === "conclave" ? "v1" : "oidc", issuer);
     this.lists = new StatusLists(transport, this.keys);
   }
 
   /** Returns the token's claims. Throws `InvalidTokenError` (respond with 401) or `UnavailableError` (503). */
-  async verify(token: string): Promise<Claims> {
+  async verify(token: string, options?: VerifyOptions): Promise<Claims> {
     if (!token || token.length > MAX_TOKEN_LENGTH) throw new InvalidTokenError("The token is missing or too long.");
     const audience = this.audience;
     const typ = this.keycloakFormat && readHeader(token).typ === "JWT" ? "JWT" : "at+jwt";
@@ -86,6 +99,9 @@ export class Verifier {
       throw new InvalidTokenError("The token is an ID token. Send the access token.");
     if (claims.cnf)
       throw new InvalidTokenError("The token is bound to a key (DPoP), but only bearer tokens are accepted.");
+    if ((this.requireOrganization || options) && !claims.org_id) throw new InvalidTokenError(NO_ORGANIZATION);
+    if (options && !isForOrganization(claims, options.organization))
+      throw new InvalidTokenError("The token is for another organization.");
     if (claims.status) {
       if (await this.lists.isRevoked(claims.status)) throw new RevokedTokenError("The token is revoked.");
     } else if (this.requireStatus) {
@@ -100,5 +116,11 @@ export class Verifier {
   }
 }
 
+/** A route parameter that is `undefined` matches nothing. */
+function isForOrganization(claims: Claims, organization: string): boolean {
+  return Boolean(organization) && (claims.org_id === organization || claims.org_name === organization);
+}
+
+const NO_ORGANIZATION = "The token is not for an organization. Sign in with the parameter `organization`.";
 const V1_TOKEN = 'The token is from a sign-in at /v1. Only a verifier with `audience: "conclave"` accepts it.';
 const MAX_TOKEN_LENGTH = 8192;

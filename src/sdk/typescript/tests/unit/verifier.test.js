@@ -64,6 +64,22 @@ test("only a current bearer token of the issuer, for the audience, passes", asyn
   throws(() => new Verifier(client, {}), /audience/);
 });
 
+test("a token opens only its own organization", async (t) => {
+  const { client, verifier } = setUp(t);
+  const ofAcme = await sign({ org_id: "7f3a", org_name: "acme", org_roles: ["editor"] });
+  const ofNone = await sign({});
+  for (const organization of ["7f3a", "acme"])
+    deepEqual((await verifier.verify(ofAcme, { organization })).org_roles, ["editor"]);
+  for (const organization of ["globex", "", undefined]) {
+    await rejects(verifier.verify(ofAcme, { organization }), { name: "InvalidTokenError", message: /another/ });
+    await rejects(verifier.verify(ofNone, { organization }), /not for an organization/);
+  }
+
+  const strict = new Verifier(client, { audience: "conclave", requireOrganization: true });
+  equal((await strict.verify(ofAcme)).org_name, "acme");
+  await rejects(strict.verify(ofNone), /not for an organization/);
+});
+
 test("a token of an unsupported kind is told the cause", async (t) => {
   const { verify } = setUp(t);
   const name = "InvalidTokenError";
