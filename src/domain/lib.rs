@@ -35,8 +35,8 @@ use engine::{apply, expectation, guard, nesting, rejection, rule};
 pub use engine::{compatibility, console, leader_work, level, purge, rows, upkeep};
 pub use governance::{access_request, access_review, audit, offboarding};
 pub use identity::{
-    account, end_date, group, holder, language, named, principal, search, self_service, service, settings,
-    sign_up, slug, subject, summaries, user,
+    account, end_date, group, holder, language, named, organization, principal, search, self_service,
+    service, settings, sign_up, slug, subject, summaries, user,
 };
 pub use messaging::{mail, sms, webhook};
 pub use migration::{configuration, hash_key, import, password_source};
@@ -388,6 +388,8 @@ pub enum Action {
     AccessRequest(access_request::AccessRequestCommand),
     /// Access reviews, and their decisions.
     AccessReview(access_review::AccessReviewCommand),
+    /// Organizations, with their members, domains, providers and SCIM clients.
+    Organization(organization::OrganizationCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -390,6 +390,9 @@ impl From<Rejection> for Problem {
             | Rejection::ManagedElsewhere
         | Rejection::PlanChanged
             | Rejection::WouldLockOut(_)
+            | Rejection::OrganizationLockOut(_)
+            | Rejection::DomainTaken
+            | Rejection::DomainNotVerified
             | Rejection::GroupCycle
             | Rejection::ResourceCycle
             | Rejection::ResourceHasChildren
@@ -399,7 +402,7 @@ impl From<Rejection> for Problem {
             | Rejection::IdentityTaken
             | Rejection::LastCredential
             | Rejection::IdTaken => Self::conflict(code, said),
-            Rejection::SlugTaken => Self::conflict(code, said).with("field", "slug"),
+            Rejection::SlugTaken | Rejection::OrganizationSlugTaken => Self::conflict(code, said).with("field", "slug"),
             Rejection::SmsLimit { seconds, is_of_account } => sms_limit(code, seconds, is_of_account),
             Rejection::UrlAlreadySet(_) => Self::conflict(code, said).with("field", "organization.url"),
             Rejection::RegistrationClosed | Rejection::JoinToken(_) | Rejection::ProviderDenied(_) | Rejection::DeniedByPolicy(_) => Self::forbidden(code, said),

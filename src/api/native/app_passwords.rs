@@ -111,7 +111,7 @@ impl Pause {
                 Denial::Assurance(_, required)
                 | Denial::Policy(_, Violation { unmet: Unmet::Assurance(required), .. }),
             ) => Self::AssuranceTooLow(required),
-            Lapse::Denied(Denial::NotAdmitted(_) | Denial::Policy(..))
+            Lapse::Denied(Denial::NotAdmitted(_) | Denial::Organization(..) | Denial::Policy(..))
             | Lapse::Ended
             | Lapse::TenantRemoved
             | Lapse::ClaimLost

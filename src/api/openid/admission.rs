@@ -114,6 +114,8 @@ impl Admission<'_> {
             assurance: browser.assurance,
             addresses: [self.used_from, visit.call.address()],
             authenticated: Authenticated::At(browser.authenticated_at),
+            organization: None,
+            via: browser.session.method.via().map(|via| via.provider),
             now: app.now(&visit.view),
         };
         let by_request = || {

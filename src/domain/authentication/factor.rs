@@ -50,7 +50,7 @@ pub use attempts::{FailedAttempts, failed_attempts, is_first_step_expired};
 pub(crate) use devices::revoke_devices;
 pub use devices::{RememberedDevice, devices_of, usable_devices_of};
 pub(crate) use first::enrol;
-pub use first::{check_address, check_policies, is_new_sign_in, takes_mail_code};
+pub use first::{check_address, check_email_code, check_policies, is_new_sign_in, takes_mail_code};
 pub use gate::needs_assigned_address;
 pub(crate) use gate::remember_address;
 pub(crate) use passkeys::add_first_passkey;
@@ -350,7 +350,7 @@ impl Rule for FactorCommand {
 
 impl FactorCommand {
     /// The user whose factors or devices the command is about.
-    const fn user(&self) -> UserId {
+    pub(crate) const fn user(&self) -> UserId {
         match self {
             Self::AddTotp { user, .. }
             | Self::ConfirmTotp { user, .. }

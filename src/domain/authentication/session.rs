@@ -585,6 +585,9 @@ pub(crate) fn prune(
             if tables::API_SESSION.has(rows, account, id) {
                 remove(rows, tables::API_SESSION.key(account, id));
             }
+            if tables::SESSION_ORGANIZATION.has(rows, account, id) {
+                remove(rows, tables::SESSION_ORGANIZATION.key(account, id));
+            }
             if tables::SESSION_TERMS.has(rows, account, id) {
                 remove(rows, tables::SESSION_TERMS.key(account, id));
             }

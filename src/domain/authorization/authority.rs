@@ -8,6 +8,7 @@
 //! - No caller can grant more than it holds. To assign a role, to add a permission to a role, or to take over a
 //!   principal (its password, its keys, enabling it), the caller must hold or manage everything that it would gain.
 //! - An application that acts for a user has only the permissions in its [`Limit`], and never changes that user.
+//! - A session from an organization's provider may do next to nothing outside that organization: see [`confinement`].
 //! - An access policy can withhold all administrative rights from a request, also those of the root user.
 
 pub(crate) mod administrators;
@@ -24,6 +25,7 @@ use crate::access_request::activation;
 use crate::delegation::{self, Managed};
 use crate::group::nested::{self, Reached};
 use crate::openid::api_access::{self, Limit};
+use crate::organization::{self, confinement};
 use crate::rows::Read;
 use crate::rule::Callers;
 use crate::settings::{Registration, SettingsChanges};
@@ -109,11 +111,16 @@ pub fn caller(
                 return Err(Rejection::Unauthenticated);
             }
 
-            let withheld =
+            let is_confined = live.session.method.via().is_some()
+                && organization::access::confinement(rows, account, *session)?.is_some();
+            let withheld = if is_confined {
+                Some(confinement::denial())
+            } else {
                 match administration::find_case(rows, account, (*principal, *session), address, at)? {
                     Some(case) => administration::find_denial(rows, account, &case)?,
                     None => None,
-                };
+                }
+            };
             Ok(Caller::SignedIn {
                 principal: *principal,
                 session: *session,
@@ -187,12 +194,14 @@ pub(crate) fn authorize(
             Caller::KeyHolder(_) => by_key(action),
             Caller::SignedIn { principal, is_root, session, withheld } => {
                 crate::operator::check_provider_session(rows, account, *session, action)?;
+                confinement::check_action(rows, account, (principal, *session), action)?;
                 let limit = api_access::limit_of(rows, account, *session)?;
                 let is_withheld = withheld.is_some();
                 let me = Me {
                     rows,
                     account,
                     principal,
+                    session: Some(*session),
                     is_root: *is_root,
                     limit,
                     is_withheld,
@@ -286,6 +295,7 @@ pub(crate) struct Me<'a> {
     rows: &'a dyn Read,
     account: AccountId,
     principal: &'a Principal,
+    session: Option<SessionId>,
     is_root: bool,
     limit: Option<Limit>,
     is_withheld: bool,
@@ -302,6 +312,7 @@ impl<'a> Me<'a> {
             rows,
             account,
             principal: who,
+            session: None,
             is_root,
             limit: None,
             is_withheld: false,
@@ -329,10 +340,20 @@ impl<'a> Me<'a> {
 
     /// The caller of a command, if it is signed in.
     pub(crate) fn of_caller(context: &'a Context<'_>) -> Result<Option<Self>, Rejection> {
-        let Caller::SignedIn { principal, session, .. } = context.caller else { return Ok(None) };
-        let (rows, account) = (&*context.rows, context.account);
+        let Caller::SignedIn { .. } = context.caller else { return Ok(None) };
+        Self::of_signed_in(context.rows, context.account, context.caller).map(Some)
+    }
+
+    pub(crate) fn of_signed_in(
+        rows: &'a dyn Read,
+        account: AccountId,
+        caller: &'a Caller,
+    ) -> Result<Self, Rejection> {
+        let Caller::SignedIn { principal, session, .. } = caller else {
+            return Err(Rejection::Unauthenticated);
+        };
         let me = Self::of(rows, account, principal)?.limited(api_access::limit_of(rows, account, *session)?);
-        Ok(Some(Self { is_withheld: context.caller.withheld().is_some(), ..me }))
+        Ok(Self { session: Some(*session), is_withheld: caller.withheld().is_some(), ..me })
     }
 
     /// With what earlier decisions know about the same principal and limit.
@@ -351,6 +372,11 @@ impl<'a> Me<'a> {
 
     pub(crate) fn account(&self) -> AccountId {
         self.account
+    }
+
+    /// `None` outside of a request.
+    pub(crate) fn session(&self) -> Option<SessionId> {
+        self.session
     }
 
     pub(crate) fn principal(&self) -> &Principal {
@@ -473,6 +499,11 @@ impl<'a> Me<'a> {
         if self.is_withheld && permission::is_administrative(wanted) {
             return false;
         }
+        self.is_within_limit(wanted)
+    }
+
+    /// Whether the application that acts for the user, if any, may use the permission.
+    pub(crate) fn is_within_limit(&self, wanted: &str) -> bool {
         self.limit.as_ref().is_none_or(|limit| limit.covers(wanted))
     }
 

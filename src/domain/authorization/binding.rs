@@ -331,7 +331,7 @@ fn remove_all(context: &mut Context<'_>, filter: &Filter) -> Result<(), Rejectio
     Ok(())
 }
 
-fn create(
+pub(crate) fn create(
     context: &mut Context<'_>,
     key: &BindingKey,
     expires_at: Option<Timestamp>,
@@ -345,7 +345,16 @@ fn create(
     }
     let (rows, account) = (&mut *context.rows, context.account);
     match &key.grantee {
-        Grantee::Group(id) => drop(group::find(rows, account, *id)?.ok_or(Rejection::NotFound(Noun::Group))?),
+        Grantee::Group(id) if group::find(rows, account, *id)?.is_some() => {}
+        Grantee::Group(id) => {
+            group::find_any(rows, account, *id)?.ok_or(Rejection::NotFound(Noun::Group))?;
+            if key.on.is_all() {
+                return Err(Rejection::invalid(
+                    "on",
+                    "an organization or its group cannot have a role on `*`",
+                ));
+            }
+        }
         Grantee::Principal(who) if matches!(who, Principal::Subject(_)) || !who.exists(rows, account)? => {
             return Err(Rejection::NotFound(who.noun()));
         }

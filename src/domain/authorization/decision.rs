@@ -147,7 +147,14 @@ pub fn decide(facts: Facts<'_>, question: Question<'_>) -> Result<Decision, Reje
 
     let reach = Reach::of(facts, resource)?;
     let targets = reach.targets_for(permission);
-    if effective::give_on(rows, account, principal, (permission.as_str(), targets), now)? {
+    let whole_types: Vec<Target>;
+    let counted = if crate::organization::leaving::is_purging(rows, account, principal, &reach.targets)? {
+        whole_types = targets.iter().filter(|on| !on.is_single()).cloned().collect();
+        &whole_types
+    } else {
+        targets
+    };
+    if effective::give_on(rows, account, principal, (permission.as_str(), counted), now)? {
         return Ok(Decision::Granted);
     }
 

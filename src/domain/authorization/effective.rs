@@ -138,7 +138,7 @@ pub fn any_of<'r>(
     }
 
     if scope == RoleScope::Anywhere {
-        let groups = nested::all_groups_of(rows, account, principal)?;
+        let groups = nested::all_grantees_of(rows, account, principal)?;
         let grantees = groups.ids().map(Grantee::Group).chain([Grantee::Principal(*principal)]);
         return any_bound_to(rows, account, grantees, roles, scope);
     }
@@ -200,7 +200,7 @@ pub fn grants_of(
     principal: &Principal,
     limit: usize,
 ) -> Result<Vec<Grant>, Rejection> {
-    let groups = nested::all_groups_of(rows, account, principal)?;
+    let groups = nested::all_grantees_of(rows, account, principal)?;
     list_grants(rows, account, Grantee::Principal(*principal), groups, limit)
 }
 
@@ -283,7 +283,7 @@ pub(crate) fn give_on(
 
     let all = Target::all();
     let targets: Vec<_> = targets.iter().chain([&all]).collect();
-    let groups = nested::all_groups_of(rows, account, principal)?;
+    let groups = nested::all_grantees_of(rows, account, principal)?;
     for grantee in groups.ids().map(Grantee::Group).chain([Grantee::Principal(*principal)]) {
         for (role, validity) in binding::roles_on_any(rows, account, &grantee, &targets)? {
             if !validity.has_expired(now) && role::grants(rows, account, &role, permission) {

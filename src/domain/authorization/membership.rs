@@ -228,6 +228,7 @@ pub(crate) fn remove_all(context: &mut Context<'_>, principal: &Principal) -> Re
     crate::configuration::forget_guesses(context, principal)?;
     if let Principal::User(user) = principal {
         operator::forget(context, *user)?;
+        crate::organization::leaving::forget_user(context, *user)?;
         end_date::keep_after_deletion(context, end_date::Expiring::User(*user))?;
         attributes::forget(context, *user)?;
         options::forget_user(context, *user)?;

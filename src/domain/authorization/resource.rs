@@ -212,6 +212,16 @@ pub fn ancestors_of(
     Ok(Some(ancestors).filter(|all| all.len() <= MAX_ANCESTORS))
 }
 
+/// Whether the walk up from the resource meets `ancestor`.
+pub(crate) fn has_ancestor(
+    rows: &dyn Read,
+    account: AccountId,
+    resource: &Target,
+    ancestor: &Target,
+) -> Result<bool, Rejection> {
+    Ok(walk_up(rows, account, parents_of(rows, account, resource)?)?.contains(ancestor))
+}
+
 /// The parents and their ancestors, nearest first. The walk stops once it is past [`MAX_ANCESTORS`].
 fn walk_up(rows: &dyn Read, account: AccountId, parents: BTreeSet<Target>) -> Result<Vec<Target>, Rejection> {
     let mut ancestors: Vec<_> = parents.into_iter().collect();

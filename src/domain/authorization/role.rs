@@ -249,6 +249,7 @@ pub(crate) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply
     membership::remove_members(context, name)?;
     binding::forget_role(context, name)?;
     delegation::forget_role(context, name)?;
+    crate::organization::roles::forget_role(context, name)?;
     options::forget_role(context, name)?;
     configuration::forget(context, &Object::Role(name.clone()))?;
     source_role::forget(context, name)?;

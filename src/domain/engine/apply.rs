@@ -174,6 +174,7 @@ fn perform_knowing(
     known: &Rc<KnownRights>,
 ) -> Result<Reply, Rejection> {
     authority::authorize(context.rows, context.account, context.caller, action, known)?;
+    crate::organization::confinement::check_new_factor(context, action)?;
     factor::check_proof(context, action)?;
     perform_authorized(context, action)
 }

@@ -103,7 +103,7 @@ impl Resource {
                 .max(tables::STRICT_DELEGATION.revision(rows, account, &[])),
             Self::SetupOffer => cluster::setup_offer(rows)?.map(|row| row.revision),
             Self::WithRoles(principal) => revision_with_roles(rows, account, principal)?,
-            Self::Group(id) => group::find(rows, account, *id)?.map(|row| row.revision),
+            Self::Group(id) => group::find_any(rows, account, *id)?.map(|row| row.revision),
             Self::Client(id) => client::find(rows, account, id)?.map(|row| row.revision),
             Self::Provider(id) => tables::PROVIDER.revision(rows, account, id.as_str().as_bytes()),
             Self::Provisioning(id) => {

@@ -14,6 +14,7 @@
 //! | a new or removed grant | [`grantor::record`] |
 //! | a user who is no longer active, or is again; a changed SCIM link | [`StatusChanges`] |
 //! | a later end date of the caller | [`end_date::guard::check_own`] |
+//! | an administrative role on offer to organizations | [`organization::roles::check_changes`] |
 //! | fewer administrators in `default` | [`administrators::check`] |
 //!
 //! Nodes of earlier releases decide by lists of commands. So only the last guard, whose results equal theirs, runs below
@@ -34,7 +35,7 @@ use crate::offboarding::StatusChanges;
 use crate::openid::claimed::DatedMembers;
 use crate::openid::revocation::Review;
 use crate::provisioning::trust;
-use crate::{AccountId, Context, Rejection, audit, end_date, level};
+use crate::{AccountId, Context, Rejection, audit, end_date, level, organization};
 use journal::Journal;
 
 /// Runs `write`, and then the guards on what it has changed. Calls may be nested, if later steps of a command depend on the guards.
@@ -85,6 +86,7 @@ pub(crate) fn run<T>(
     }
     if has_all_guards {
         end_date::guard::check_own(&diff, caller)?;
+        organization::roles::check_changes(&diff)?;
         let review = Review::of(&diff, at)?;
         let records = members::find_unrecorded(&diff, context.level, revision)?;
         let edges = Edges::of(&diff)?;

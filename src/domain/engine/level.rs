@@ -273,6 +273,8 @@ pub const FIRST_PASSKEYS: u32 = 9;
 pub const BLOCKED_ADDRESSES: u32 = 9;
 /// An application that keeps no accounts is not part of the offboarding of users who never opened it.
 pub const ACCOUNTLESS_CLIENTS: u32 = 9;
+/// Organizations, and the settings of clients that use them.
+pub const ORGANIZATIONS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -21,6 +21,7 @@ use crate::leader_work::{self, Work};
 use crate::mail::invitation;
 use crate::openid::client::ClientId;
 use crate::openid::logout;
+use crate::organization::{leaving, lifecycle};
 use crate::rows::{Page, Table, encode, tables};
 use crate::rule::{Callers, Effect, Rule, Spec, UNAUDITED};
 use crate::session::Selection;
@@ -55,6 +56,12 @@ pub(crate) enum Purge {
     Links(ProvisioningId),
     /// The passwords of the users of an LDAP provider that no longer migrates them.
     MigratedPasswords(ProviderUid),
+    /// The members and groups of a deleted organization.
+    Organization(crate::GroupId),
+    /// The sessions that no longer meet what an organization requires.
+    OrganizationSessions(crate::GroupId),
+    /// The bindings of a former member below an organization.
+    MemberBindings(UserId, crate::GroupId),
 }
 
 /// A purge that has begun.
@@ -83,6 +90,23 @@ pub(crate) struct Step<'s> {
 pub(crate) type Position = Option<Vec<u8>>;
 
 impl Purge {
+    /// The feature level from which all nodes can decode it.
+    pub(crate) const fn level(&self) -> u32 {
+        match self {
+            Self::AppPasswords(_)
+            | Self::Sessions(..)
+            | Self::OrphanedTargets(_)
+            | Self::ApiKeys(_)
+            | Self::InvitedRole(_)
+            | Self::ImportReport(_)
+            | Self::Links(_) => level::PURGES,
+            Self::MigratedPasswords(_) => level::REVOKED_MIGRATIONS,
+            Self::Organization(_) | Self::OrganizationSessions(_) | Self::MemberBindings(..) => {
+                level::ORGANIZATIONS
+            }
+        }
+    }
+
     /// A restore keeps the task, and may bring the owner of the rows back.
     fn delete_page(&self, context: &mut Context<'_>, step: Step<'_>) -> Result<Position, Rejection> {
         match self {
@@ -94,6 +118,9 @@ impl Purge {
             Self::ImportReport(id) => import::report::purge_lines(context, *id, step),
             Self::Links(id) => provisioning::purge_links(context, *id, step),
             Self::MigratedPasswords(provider) => migration::purge_passwords(context, *provider, step),
+            Self::Organization(id) => lifecycle::purge_page(context, *id),
+            Self::OrganizationSessions(id) => lifecycle::review_page(context, *id, step),
+            Self::MemberBindings(user, id) => leaving::purge_bindings(context, (*user, *id), step),
         }
     }
 
@@ -108,6 +135,11 @@ impl Purge {
 }
 
 impl Step<'_> {
+    /// The same step for rows that each cost much more than usual.
+    pub(crate) fn at_most(self, limit: usize) -> Self {
+        Self { limit: self.limit.min(limit), ..self }
+    }
+
     /// The rows with this prefix that the step handles.
     pub(crate) fn read<V: Serialize + DeserializeOwned>(
         self,

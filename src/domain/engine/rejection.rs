@@ -165,6 +165,16 @@ pub enum Rejection {
     /// The user's LDAP provider has had no complete sync for longer than it allows. The same request succeeds after one.
     #[error("the user's directory has not been synced for too long")]
     DirectoryStale,
+    #[error("another organization has or had this slug")]
+    OrganizationSlugTaken,
+    /// Only the proven owner of a domain learns this.
+    #[error("another organization, or an identity provider of the account, has this domain")]
+    DomainTaken,
+    #[error("the TXT record of the domain was not found")]
+    DomainNotVerified,
+    /// Nobody could sign in for the organization, or administer it, after the change.
+    #[error("this would lock the organization out: {0}")]
+    OrganizationLockOut(String),
 }
 
 /// The kinds of resources that can be missing.
@@ -202,6 +212,9 @@ pub enum Noun {
     AccessRequest,
     AccessReview,
     ReviewItem,
+    Organization,
+    Member,
+    Domain,
 }
 
 impl std::fmt::Display for Noun {
@@ -239,6 +252,9 @@ impl std::fmt::Display for Noun {
             Self::Resource => "registered resource",
             Self::Network => "network",
             Self::AccessPolicy => "access policy",
+            Self::Organization => "organization",
+            Self::Member => "member",
+            Self::Domain => "domain",
         })
     }
 }
@@ -302,7 +318,9 @@ impl Rejection {
             Self::AddressUnproven => "email_code_needed",
             Self::AddressChanged { .. } => "email_changed_recently",
             Self::Restoring => "account_restoring",
-            Self::SlugTaken => "slug_taken",
+            Self::SlugTaken | Self::OrganizationSlugTaken => "slug_taken",
+            Self::DomainTaken => "domain_taken",
+            Self::DomainNotVerified => "domain_not_verified",
             Self::UrlAlreadySet(_) => "url_already_set",
             Self::ClusterInUse => "cluster_in_use",
             Self::GroupCycle => "group_cycle",
@@ -312,7 +330,7 @@ impl Rejection {
             Self::IdentityTaken => "identity_taken",
             Self::LastCredential => "last_credential",
             Self::PlanChanged => "plan_changed",
-            Self::WouldLockOut(_) => "would_lock_out",
+            Self::WouldLockOut(_) | Self::OrganizationLockOut(_) => "would_lock_out",
             Self::ExpiryPending => "busy",
             Self::ResourceCycle => "resource_cycle",
             Self::ResourceHasChildren => "resource_has_children",

@@ -124,6 +124,7 @@ impl Action {
             Self::Alert(command) => Some(command),
             Self::AccessReview(command) => Some(command),
             Self::AccessRequest(command) => Some(command),
+            Self::Organization(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

@@ -177,7 +177,7 @@ impl AccessReview {
         let mut settings = self.settings.clone();
         settings.due_at = now.plus(Lifetime(settings.due_at.0.saturating_sub(self.created_at.0)));
         settings.applications.retain(|id| tables::OPENID_CLIENT.has(rows, account, id.as_str().as_bytes()));
-        settings.groups.retain(|id| tables::GROUP.has(rows, account, id.uuid().as_bytes()));
+        settings.groups.retain(|id| crate::group::exists_any(rows, account, *id));
         settings
     }
 

@@ -21,7 +21,7 @@ use crate::rows::void::{self, Range};
 use crate::rule::{Audited, Callers, Effect, NamedObject, Rule, Spec};
 use crate::{
     AccountId, Context, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Resource, Rows, Stored,
-    Timestamp, access_policy, account, address, delegation, directory, level, purge,
+    Timestamp, access_policy, account, address, delegation, directory, level, organization, purge,
 };
 
 /// A group. Its name is unique in the account, without regard to case.
@@ -245,6 +245,24 @@ pub fn find(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Optio
     tables::GROUP.get(rows, account, group.uuid().as_bytes())
 }
 
+/// Like [`find`], but it also finds an organization and its groups.
+pub fn find_any(
+    rows: &dyn Read,
+    account: AccountId,
+    group: GroupId,
+) -> Result<Option<Stored<Group>>, Rejection> {
+    match find(rows, account, group)? {
+        Some(row) => Ok(Some(row)),
+        None => organization::groups::find_as_group(rows, account, group),
+    }
+}
+
+/// Whether [`find_any`] finds the group.
+pub(crate) fn exists_any(rows: &dyn Read, account: AccountId, group: GroupId) -> bool {
+    tables::GROUP.has(rows, account, group.uuid().as_bytes())
+        || organization::groups::find_as_group(rows, account, group).is_ok_and(|found| found.is_some())
+}
+
 /// The group with this name, without regard to case.
 pub fn find_named(
     rows: &dyn Read,
@@ -312,8 +330,26 @@ pub fn is_member(rows: &dyn Read, account: AccountId, group: GroupId, principal:
     tables::GROUP_MEMBER.has(rows, account, &member_key(group, principal))
 }
 
-/// The groups that a principal belongs to, ordered by id.
+/// The groups of the account that a principal belongs to, ordered by id.
 pub fn groups_of(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+) -> Result<Vec<GroupId>, Rejection> {
+    organization::groups::filter(rows, account, stored_groups_of(rows, account, principal)?, false)
+}
+
+/// The same with the principal's organizations and their groups. These have roles only on resources.
+pub fn groups_and_organizations_of(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+) -> Result<Vec<GroupId>, Rejection> {
+    organization::groups::filter(rows, account, stored_groups_of(rows, account, principal)?, true)
+}
+
+/// The same with those of organizations that were deleted, or that the principal has left.
+pub(crate) fn stored_groups_of(
     rows: &dyn Read,
     account: AccountId,
     principal: &Principal,
@@ -439,14 +475,15 @@ fn adds_any(rows: &dyn Read, account: AccountId, group: GroupId, members: &[Prin
 
 /// Removes a deleted principal from all its groups.
 pub(crate) fn remove_from_all(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
-    for group in groups_of(context.rows, context.account, principal)? {
+    for group in stored_groups_of(context.rows, context.account, principal)? {
         remove(context, group, principal)?;
     }
     Ok(())
 }
 
 pub(crate) fn create(context: &mut Context<'_>, new: &NewGroup) -> Result<Reply, Rejection> {
-    if find(context.rows, context.account, new.id)?.is_some() {
+    let is_of_organization = organization::groups::owner_of(context.rows, context.account, new.id)?.is_some();
+    if is_of_organization || find(context.rows, context.account, new.id)?.is_some() {
         return Err(Rejection::IdTaken);
     }
     let group = Group {
@@ -519,6 +556,17 @@ pub(crate) fn add_member(
         return Ok(Reply::Changed(false));
     }
     directory::guard::grantee(context, member)?;
+
+    insert_member(context, group, member)?;
+    Ok(Reply::Changed(true))
+}
+
+/// Adds an existing principal who is no member, to a group of the account or of an organization.
+pub(crate) fn insert_member(
+    context: &mut Context<'_>,
+    group: GroupId,
+    member: &Principal,
+) -> Result<(), Rejection> {
     let groups = tables::MEMBER_GROUP.count(context.rows, context.account, &member.key(), MAX_GROUPS);
     if groups >= MAX_GROUPS {
         return Err(Rejection::LimitReached { what: "groups".to_owned(), limit: MAX_GROUPS as u64 });
@@ -528,8 +576,7 @@ pub(crate) fn add_member(
     forget_origin(context, group, member);
     end_date::clear(context, Expiring::Member(group, *member))?;
 
-    store_member(context, group, member)?;
-    Ok(Reply::Changed(true))
+    store_member(context, group, member)
 }
 
 /// [`add_member`] without its checks: for an existing group, and a new user with fewer than [`MAX_GROUPS`].
@@ -585,6 +632,16 @@ fn set_members(context: &mut Context<'_>, group: GroupId, members: &[Principal])
 }
 
 pub(crate) fn remove(context: &mut Context<'_>, group: GroupId, member: &Principal) -> Result<(), Rejection> {
+    unlink_member(context, group, member)?;
+    organization::leaving::after_removal(context, group, member)
+}
+
+/// [`remove`] without what else ends with the membership of an organization.
+pub(crate) fn unlink_member(
+    context: &mut Context<'_>,
+    group: GroupId,
+    member: &Principal,
+) -> Result<(), Rejection> {
     tables::GROUP_MEMBER.delete(context.rows, context.account, &member_key(group, member));
     tables::MEMBER_GROUP.delete(context.rows, context.account, &group_key(member, group));
     forget_origin(context, group, member);

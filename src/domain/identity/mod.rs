@@ -6,6 +6,7 @@ pub mod group;
 pub mod holder;
 pub mod language;
 pub mod named;
+pub mod organization;
 pub mod principal;
 pub mod search;
 pub mod self_service;

@@ -96,7 +96,7 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Se
     for (client, row) in provisioning::list(rows, account)? {
         found.push((SealedSecret::ProvisioningToken(client, row.value.url), row.value.token));
     }
-    for row in provider::list(rows, account)? {
+    for row in provider::list_all(rows, account, None, usize::MAX)? {
         let secret = row.value.protocol.secret().cloned();
         found.extend(secret.map(|secret| (SealedSecret::ProviderSecret(row.value.reference()), secret)));
     }

@@ -253,6 +253,7 @@ fn describe_denial(
     };
 
     Ok(denial.map(|denial| match denial {
+        Denial::Organization(id, _) => format!("{id} requires an organization that they can act for."),
         Denial::NotAdmitted(id) => format!("The access rule of {id} does not admit them."),
         Denial::Assurance(id, level) => {
             format!("The access rule of {id} {}.", describe_unmet(Unmet::Assurance(level)))

@@ -221,6 +221,8 @@ pub(super) const fn setback_of(denial: Denial) -> Setback {
         | Denial::ConfirmationNeeded
         | Denial::ProviderMfaNeeded
         | Denial::EndDatePassed
+        | Denial::NotMember
+        | Denial::OwnSignInNeeded
         | Denial::OperatorNeedsFactor => Setback::Refused,
     }
 }

@@ -425,6 +425,7 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
         | Content::ConfirmAddress
         | Content::ConfirmSupport
         | Content::Invitation
+        | Content::OrganizationInvitation(_)
         | Content::Registration
         | Content::SignIn
         | Content::StepUpCode

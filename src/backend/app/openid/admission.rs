@@ -32,7 +32,9 @@ impl App {
         denial: &Denial,
     ) {
         let (client, reason) = match denial {
-            Denial::NotAdmitted(client) => (client, detail::NOT_ADMITTED.to_owned()),
+            Denial::NotAdmitted(client) | Denial::Organization(client, _) => {
+                (client, detail::NOT_ADMITTED.to_owned())
+            }
             Denial::Assurance(client, level) => (client, format!("requires {}", level.name())),
             Denial::Policy(client, violation) => (client, violation.detail()),
         };
@@ -77,7 +79,7 @@ impl App {
                 "invalid_request",
                 "The access rule of this client does not admit the user of `subject_token`.",
             ),
-            Denial::NotAdmitted(_) => OAuthError(
+            Denial::NotAdmitted(_) | Denial::Organization(..) => OAuthError(
                 "invalid_target",
                 "The access rule of this `resource` does not admit the user or service account.",
             ),

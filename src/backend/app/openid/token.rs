@@ -295,6 +295,8 @@ impl App {
             assurance: shown.as_deref().map_or_default(Assurance::of),
             addresses: given.moved_to.unwrap_or(terms.addresses),
             authenticated: Authenticated::At(own.authenticated_at),
+            organization: crate::domain::organization::access::of_session(view, account, session.id)?,
+            via: session.method.via().map(|via| via.provider),
             now: at,
         };
 

@@ -22,7 +22,10 @@ use crate::openid::federated::{self, CredentialRef};
 use crate::openid::logout::{TargetKey, Terms};
 use crate::openid::session::{self as client_session, ClientSession};
 use crate::session::{Method, Session};
-use crate::{AccountId, Label, Principal, Read, Rejection, SessionId, Timestamp, UserId, level, user};
+use crate::{
+    AccountId, GroupId, Label, Principal, Read, Rejection, SessionId, Timestamp, UserId, level, organization,
+    user,
+};
 
 /// What a credential rests on: who signed in, how, and to which application.
 #[derive(Clone, Copy, Debug)]
@@ -39,6 +42,7 @@ pub struct Basis<'a> {
     /// With the resources that its tokens are for.
     client: Option<(&'a ClientId, &'a [Label])>,
     claimed: Option<&'a ClaimedGrants>,
+    organization: Option<GroupId>,
     /// A session that belongs to no application. Its assurance is read only if a rule needs it.
     session: Option<SessionId>,
 }
@@ -87,6 +91,7 @@ impl<'a> Basis<'a> {
             authenticated: Authenticated::NotApplicable,
             client: None,
             claimed: None,
+            organization: None,
             session: Some(session.id),
         }
     }
@@ -110,6 +115,7 @@ impl<'a> Basis<'a> {
             authenticated: Authenticated::At(own.authenticated_at),
             client: Some((&own.client, &own.resources)),
             claimed: Some(&own.claimed),
+            organization: organization::access::of_session(rows, account, session.id)?,
             session: None,
             ..Self::of_session(session)
         })
@@ -134,6 +140,7 @@ impl<'a> Basis<'a> {
             authenticated: Authenticated::At(sign_in.authenticated_at),
             client: Some((&key.client, &terms.resources)),
             claimed: Some(&terms.claims.grants),
+            organization: organization::sessions::of_target(rows, account, key)?,
             session: None,
         })
     }
@@ -156,6 +163,7 @@ impl<'a> Basis<'a> {
             authenticated: Authenticated::NotApplicable,
             client: Some((&password.client, &[])),
             claimed: None,
+            organization: None,
             session: None,
         })
     }
@@ -171,6 +179,7 @@ impl<'a> Basis<'a> {
             authenticated: Authenticated::NotApplicable,
             client: Some((client, &[])),
             claimed: None,
+            organization: None,
             session: None,
         }
     }
@@ -209,8 +218,19 @@ impl<'a> Basis<'a> {
         }
 
         if let Some((client, resources)) = self.client {
-            let Self { principal: who, assurance, addresses, authenticated, .. } = *self;
-            let case = ClientCase { who, client, resources, assurance, addresses, authenticated, now };
+            let Self { principal: who, assurance, addresses, authenticated, organization, .. } = *self;
+            let via = self.via.map(|via| via.provider);
+            let case = ClientCase {
+                who,
+                client,
+                resources,
+                assurance,
+                addresses,
+                authenticated,
+                organization,
+                via,
+                now,
+            };
             if let Some(denial) = case.denial(rows, account)? {
                 return Ok(Some(Lapse::Denied(denial)));
             }

@@ -98,6 +98,18 @@ pub fn check_policies(
     check_mailbox_proof(rows, account, (user, session), &confirmed, now)
 }
 
+/// Rejects a session in which the user has not just entered a code from an email, whatever else it has proved.
+pub fn check_email_code(
+    rows: &dyn Read,
+    account: AccountId,
+    (user, session): (UserId, SessionId),
+    now: Timestamp,
+) -> Result<(), Rejection> {
+    let found = user::existing(rows, account, user)?;
+    let confirmed = mail::confirmed_email(rows, account, &found)?.ok_or(Rejection::AddressUnproven)?;
+    check_mailbox_proof(rows, account, (user, session), &confirmed, now)
+}
+
 /// Both checks for the caller of a command.
 pub(super) fn check_caller(context: &Context<'_>, user: UserId, gives: Assurance) -> Result<(), Rejection> {
     let Some(own) = context.caller.session() else { return Ok(()) };

@@ -108,6 +108,9 @@ fn admit_by_provider(
     if find(context.rows, context.account, new.id)?.is_some() {
         return Err(Rejection::IdTaken);
     }
+    if proof.assertion.provider.id.organization().is_some() && new.grant.profile != TokenProfile::Browser {
+        return Err(Rejection::BadCredentials);
+    }
     let admitted = match federation::sign_in::admit(context, proof, browser)? {
         Ok(admitted) => admitted,
         Err(reply) => return Ok(Err(reply)),

@@ -309,6 +309,11 @@ impl Me<'_> {
         Ok(())
     }
 
+    /// The roles of groups that cannot be nested, on any target.
+    pub(crate) fn give_bound_roles(&self, groups: impl Iterator<Item = GroupId>) -> Result<(), Rejection> {
+        self.bound_roles(groups.map(Grantee::Group))?.iter().try_for_each(|role| self.give(role))
+    }
+
     fn bound_roles(&self, grantees: impl Iterator<Item = Grantee>) -> Result<BTreeSet<RoleName>, Rejection> {
         let mut roles = BTreeSet::new();
         for grantee in grantees {
@@ -336,6 +341,7 @@ impl Me<'_> {
         if binding::has_any(self.rows, self.account, &own) {
             self.bound_roles(std::iter::once(own))?.iter().try_for_each(|role| self.give(role))?;
         }
+        crate::organization::authority::outrank_member(self, target)?;
         self.give_groups(group::groups_of(self.rows, self.account, target)?)
     }
 

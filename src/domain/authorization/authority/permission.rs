@@ -29,6 +29,8 @@ pub const WRITE_WEBHOOKS: &str = "iam:webhooks:write";
 pub const WRITE_IMPORTS: &str = "iam:imports:write";
 pub const READ_RESOURCES: &str = "iam:resources:read";
 pub const WRITE_RESOURCES: &str = "iam:resources:write";
+pub const READ_ORGANIZATIONS: &str = "iam:organizations:read";
+pub const WRITE_ORGANIZATIONS: &str = "iam:organizations:write";
 
 /// Whether a permission is about Conclave itself, and not about an application. The routes of Keystone, which work in every
 /// account, require `admin:` permissions.
@@ -37,7 +39,7 @@ pub fn is_administrative(permission: &str) -> bool {
 }
 
 /// All `iam:` permissions.
-pub const ALL: [&str; 25] = [
+pub const ALL: [&str; 27] = [
     READ_USERS,
     WRITE_USERS,
     INVITE_USERS,
@@ -63,4 +65,6 @@ pub const ALL: [&str; 25] = [
     WRITE_IMPORTS,
     READ_RESOURCES,
     WRITE_RESOURCES,
+    READ_ORGANIZATIONS,
+    WRITE_ORGANIZATIONS,
 ];

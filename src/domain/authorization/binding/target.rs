@@ -40,6 +40,10 @@ impl Target {
         Self::checked(kind, id, ["resource.type", "resource.id"])
     }
 
+    pub(crate) fn of_organization(id: crate::GroupId) -> Self {
+        Self(format!("{}/{id}", crate::organization::RESOURCE_TYPE))
+    }
+
     fn checked(kind: &str, id: &str, [kind_field, id_field]: [&str; 2]) -> Result<Self, Rejection> {
         if kind.len() > MAX_TYPE_BYTES || !kind.split("::").all(is_identifier) {
             let rule = "a resource type has 1 to 64 letters, digits and `_`, and does not begin with a digit: \

@@ -203,7 +203,7 @@ fn list_bound(
 ) -> Result<Option<Vec<Target>>, Rejection> {
     let Facts { rows, account, now } = budget.facts;
     let roles = role::which_hold(rows, account, permission.as_str())?;
-    let groups = nested::all_groups_of(rows, account, principal)?;
+    let groups = nested::all_grantees_of(rows, account, principal)?;
 
     let mut bound = Vec::new();
     for grantee in std::iter::once(Grantee::Principal(*principal)).chain(groups.ids().map(Grantee::Group)) {

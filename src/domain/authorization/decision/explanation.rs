@@ -90,7 +90,7 @@ pub fn list_reaching(
     principal: &Principal,
     reach: &Reach,
 ) -> Result<Vec<Grant>, Rejection> {
-    let groups = Arc::new(nested::all_groups_of(facts.rows, facts.account, principal)?);
+    let groups = Arc::new(nested::all_grantees_of(facts.rows, facts.account, principal)?);
     let inherited =
         groups.ids().map(Grantee::Group).filter(|group| binding::has_any(facts.rows, facts.account, group));
 

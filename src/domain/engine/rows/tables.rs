@@ -67,10 +67,10 @@ use crate::level::{
     FEDERATION, FIRST, GROUPS, GUARDS, HIDDEN_PROVIDERS, HISTORY, HOSTED_FLOWS, IMPORT_DETAILS,
     IMPORT_REVOCATIONS, IMPORTED_END_DATES, IMPORTED_NAME_IDS, IMPORTS, INDEPENDENCE, INVITATION_END_DATES,
     INVITATION_PROFILES, KEPT_END_DATES, KEYCLOAK_MAPPERS, LARGE_LOGOS, LASTING_USES, LDAP, LDAP_SOURCES,
-    MAILS, OFFBOARDING, ONBOARDING, OPENID, OPERATOR_GRANTORS, PARALLEL_REFRESHES, POSIX_ATTRIBUTES,
-    PROVISIONING, PURGES, REALM_ISSUERS, REQUESTED_CLAIMS, RESOURCE_GUARDS, RESOURCES, RETENTION_DELAY, SAML,
-    SIEM_EVENTS, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, STRICT_MFA, TOMBSTONES, WEBHOOK_HEADERS,
-    WORKLOADS,
+    MAILS, OFFBOARDING, ONBOARDING, OPENID, OPERATOR_GRANTORS, ORGANIZATIONS, PARALLEL_REFRESHES,
+    POSIX_ATTRIBUTES, PROVISIONING, PURGES, REALM_ISSUERS, REQUESTED_CLAIMS, RESOURCE_GUARDS, RESOURCES,
+    RETENTION_DELAY, SAML, SIEM_EVENTS, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, STRICT_MFA, TOMBSTONES,
+    WEBHOOK_HEADERS, WORKLOADS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -111,6 +111,14 @@ use crate::openid::revocation;
 use crate::openid::secret::ClientSecret;
 use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
+use crate::organization::access::ClientSettings;
+use crate::organization::domains::Domain;
+use crate::organization::groups::OrganizationGroup;
+use crate::organization::invitations::OrganizationInvitation;
+use crate::organization::scim::users::ScimUser;
+use crate::organization::sessions::TargetOrganizations;
+use crate::organization::sso::RoleMapping;
+use crate::organization::{self, Organization};
 use crate::password_source::{AwaitedPassword, PasswordSource, SourceError};
 use crate::provisioning::{self, GroupLink, Provisioning, UserLink};
 use crate::purge;
@@ -727,6 +735,54 @@ tables! {
     KEY_AUTHORS: MachineAuthors = 0x10a, since INDEPENDENCE, restore FromBackup, times shift;
     /// By request id.
     SELF_DECIDED_REQUEST: () = 0x10b, since INDEPENDENCE, restore KeepCurrent, times none;
+    /// By ID.
+    ORGANIZATION: Organization = 0x11a, since ORGANIZATIONS, restore Merge, times shift;
+    /// By slug.
+    ORGANIZATION_SLUG: GroupId = 0x11b, since ORGANIZATIONS, restore Merge, times none;
+    /// By the slug of a deleted organization.
+    RETIRED_SLUG: () = 0x11c, since ORGANIZATIONS, restore KeepCurrent, times none;
+    /// The number of organizations. After a restore, they are counted again.
+    ORGANIZATION_COUNT: u32 = 0x11d, since ORGANIZATIONS, restore Never, times none;
+    /// By the ID of an organization or of one of its groups: the organization. It outlives an organization, whose members go later.
+    GROUP_OWNER: GroupId = 0x11e, since ORGANIZATIONS, restore Merge, times none;
+    /// The setting `organization_roles`.
+    ORGANIZATION_ROLES: Vec<crate::RoleName> = 0x11f, since ORGANIZATIONS, restore FromBackup, times none;
+    /// By organization, then user.
+    ORGANIZATION_ADMIN: () = 0x120, since ORGANIZATIONS, restore FromBackup, times none;
+    /// By user, then organization.
+    ORGANIZATION_LEAVER: organization::leaving::Leaver = 0x121, since ORGANIZATIONS, restore KeepCurrent, times none;
+    /// By organization, then a user whom its provider or SCIM client has created.
+    ORGANIZATION_USER: () = 0x122, since ORGANIZATIONS, restore FromBackup, times none;
+    /// By user, then an organization that she has created.
+    FOUNDED: () = 0x123, since ORGANIZATIONS, restore KeepCurrent, times none;
+    /// By organization, then group.
+    ORGANIZATION_GROUP: OrganizationGroup = 0x124, since ORGANIZATIONS, restore FromBackup, times shift;
+    /// By organization, then invitation ID.
+    ORGANIZATION_INVITATION: OrganizationInvitation = 0x125, since ORGANIZATIONS, restore Never, times dropped, exempt always;
+    /// By invitation ID.
+    INVITING_ORGANIZATION: GroupId = 0x126, since ORGANIZATIONS, restore Never, times dropped, exempt always;
+    /// By the keys in `organization/quota.rs`.
+    ORGANIZATION_USAGE: organization::quota::Usage = 0x127, since ORGANIZATIONS, restore OnlyCurrent, times dropped, exempt always;
+    /// By organization, then domain.
+    ORGANIZATION_DOMAIN: Domain = 0x128, since ORGANIZATIONS, restore KeepCurrent, times shift;
+    /// By domain: the organization that has verified it.
+    VERIFIED_DOMAIN: GroupId = 0x129, since ORGANIZATIONS, restore KeepCurrent, times none;
+    /// By the UID of an organization's provider.
+    PROVIDER_ROLES: RoleMapping = 0x12a, since ORGANIZATIONS, restore KeepCurrent, times none;
+    /// By organization, then the ID of its SCIM client.
+    ORGANIZATION_DIRECTORY: organization::scim::Directory = 0x12b, since ORGANIZATIONS, restore KeepCurrent, times shift;
+    /// By the hash of the key of such a client.
+    ORGANIZATION_KEY: (GroupId, ServiceId) = 0x12c, since ORGANIZATIONS, restore OnlyCurrent, times none;
+    /// By user, then organization.
+    SCIM_USER: ScimUser = 0x12d, since ORGANIZATIONS, restore FromBackup, times shift;
+    /// By organization, then the kind (one byte), `userName` or `externalId`, NUL, and the user.
+    SCIM_USER_INDEX: () = 0x12e, since ORGANIZATIONS, restore FromBackup, times none;
+    /// By client ID: only if they are not the defaults.
+    CLIENT_ORGANIZATIONS: ClientSettings = 0x12f, since ORGANIZATIONS, restore FromBackup, times none;
+    /// By the ID of an application's session.
+    SESSION_ORGANIZATION: GroupId = 0x130, since ORGANIZATIONS, restore Never, times dropped, exempt opens_or_prunes;
+    /// By the key of a logout target.
+    TARGET_ORGANIZATIONS: TargetOrganizations = 0x131, since ORGANIZATIONS, restore OnlyCurrent, times dropped, exempt always;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;

@@ -29,6 +29,7 @@ use crate::offboarding::OffboardingCommand;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::ClientSetting;
 use crate::operator::OperatorCommand;
+use crate::organization::{self, OrganizationCommand};
 use crate::provisioning::ProvisioningCommand;
 use crate::purge::PurgeCommand;
 use crate::resource::ResourceCommand;
@@ -123,6 +124,7 @@ impl Action {
             Self::Delegation(command) => command.frees_space(),
             Self::User(command) => command.frees_space(),
             Self::Directory(command) => command.frees_space(),
+            Self::Organization(command) => command.frees_space(),
             Self::Federation(command) => command.frees_space(),
             Self::Credential(command) => command.frees_space(),
             Self::Import(command) => command.frees_space(),
@@ -284,6 +286,45 @@ impl FederationCommand {
             | Self::UpdateProviderWithHidden { .. }
             | Self::UpdateProviderWithOptions { .. } => false,
             Self::UpdateProvider { changes, .. } => changes.is_enabled == Some(false),
+        }
+    }
+}
+
+impl OrganizationCommand {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Change { change, .. } => change.frees_space(),
+            Self::Provision { provision, .. } => provision.frees_space(),
+            Self::Create(_)
+            | Self::SignUp { .. }
+            | Self::SetOfferedRoles { .. }
+            | Self::AcceptInvitation { .. }
+            | Self::SignIn { .. }
+            | Self::RecordDomainChecks { .. } => false,
+        }
+    }
+}
+
+impl organization::Change {
+    fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete
+            | Self::RemoveMember { .. }
+            | Self::RevokeInvitation { .. }
+            | Self::RemoveDomain { .. }
+            | Self::DeleteProvider { .. }
+            | Self::DeleteDirectory { .. }
+            | Self::RevokeDirectoryKey { .. } => true,
+            Self::Update(_)
+            | Self::SetMember { .. }
+            | Self::SetGroupRoles { .. }
+            | Self::Invite { .. }
+            | Self::AddDomain { .. }
+            | Self::VerifyDomain { .. }
+            | Self::CreateProvider { .. }
+            | Self::UpdateProvider { .. }
+            | Self::CreateDirectory { .. }
+            | Self::AddDirectoryKey { .. } => false,
         }
     }
 }

@@ -201,6 +201,10 @@ impl Reviewed {
     ) -> Result<Action, Rejection> {
         let member = holder.unwrap_or(Principal::User(ANYBODY));
         Ok(match self {
+            Self::Group(id) if crate::organization::exists(rows, account, *id) => {
+                let user = if let Principal::User(user) = member { user } else { ANYBODY };
+                crate::organization::Change::RemoveMember { user }.to(*id)
+            }
             Self::Group(id) => Action::Group(GroupCommand::RemoveMember { group: *id, member }),
             Self::Role(name) => Action::UnassignRole { principal: member, role: name.clone() },
             Self::Application(id) | Self::Everyone(id) => {

@@ -92,7 +92,8 @@ pub(super) fn check_settings(
     }
 
     settings.applications.iter().try_for_each(|id| read_rule(rows, account, id).map(drop))?;
-    settings.groups.iter().try_for_each(|id| group::must_exist(rows, account, *id, "groups"))
+    let mut groups = settings.groups.iter().filter(|id| !crate::organization::exists(rows, account, **id));
+    groups.try_for_each(|id| group::must_exist(rows, account, *id, "groups"))
 }
 
 /// Ordered by what they grant. Some may have no holder.
@@ -127,7 +128,7 @@ pub(super) fn list_current(
                 walk.descend(vec![goal], bit, Some(&(id, found.value.name)))?;
             }
             // The members of a deleted group may not be purged yet.
-            ReviewSubject::Group(id) if group::find(rows, account, id)?.is_none() => {}
+            ReviewSubject::Group(id) if group::find_any(rows, account, id)?.is_none() => {}
             ReviewSubject::Group(id) => walk.descend(vec![Reviewed::Group(id)], bit, None)?,
             ReviewSubject::Administrators => walk.descend(list_administrative(rows, account)?, bit, None)?,
         }
@@ -227,9 +228,8 @@ impl ScopeWalk<'_> {
 
     fn read_name(&self, reviewed: &Reviewed) -> Result<String, Rejection> {
         Ok(match reviewed {
-            Reviewed::Group(id) => {
-                group::find(self.rows, self.account, *id)?.map_or_default(|row| row.value.name.to_string())
-            }
+            Reviewed::Group(id) => group::find_any(self.rows, self.account, *id)?
+                .map_or_default(|row| row.value.name.to_string()),
             Reviewed::Role(name) => name.to_string(),
             Reviewed::Application(id) | Reviewed::Everyone(id) => {
                 client::find(self.rows, self.account, id)?.map_or_default(|row| row.value.name.to_string())

@@ -173,7 +173,7 @@ fn read_name(rows: &dyn Read, account: AccountId, object: NamedObject<'_>) -> Re
         NamedObject::Directory(id) => {
             directory::find(rows, account, id)?.map(|row| row.value.name.to_string())
         }
-        NamedObject::Group(id) => group::find(rows, account, id)?.map(|row| row.value.name.to_string()),
+        NamedObject::Group(id) => group::find_any(rows, account, id)?.map(|row| row.value.name.to_string()),
         NamedObject::Provider(id) => provider::find(rows, account, id)?.map(|row| row.value.name.to_string()),
         NamedObject::ServiceAccount(id) => {
             service::find(rows, account, id)?.map(|row| row.value.name.to_string())

@@ -7,6 +7,7 @@ use uuid::Uuid;
 use super::ACTIVE_FACTOR;
 use crate::binding::{BindingKey, Grantee};
 use crate::factor::Factor;
+use crate::organization;
 use crate::rows::{TableTag, from_bytes, prefix_of_table, tables, void};
 use crate::{
     AccountId, FactorId, GroupId, Principal, Read, Rejection, Resource, RoleName, UserId, group, membership,
@@ -61,14 +62,14 @@ impl RightChange {
         rows: &dyn Read,
         account: AccountId,
     ) -> Result<Option<RightRecord>, Rejection> {
-        let has_group = |id: GroupId| tables::GROUP.has(rows, account, id.uuid().as_bytes());
+        let has_group = |id: GroupId| group::exists_any(rows, account, id);
         let has_role = |name: &RoleName| self.is_gained || role::exists(rows, account, name);
 
         let record = match self.table {
             GROUP_MEMBER => {
                 let (id, member) = group::parse_member_key(&self.key)?;
-                let target = format!("{} {member}", Resource::Group(id));
-                has_group(id).then(|| self.record(MEMBER_ACTIONS, target, Grantee::Principal(member)))
+                let (actions, target) = name_membership(rows, account, id, member)?;
+                has_group(id).then(|| self.record(actions, target, Grantee::Principal(member)))
             }
             GROUP_CHILD => {
                 let [id, child] = self.split_ids()?.map(GroupId::new);
@@ -121,6 +122,27 @@ impl RightRecord {
     pub(crate) fn detail<'c>(&self, cause: &'c str) -> &'c str {
         if self.action == "factor.add" { ACTIVE_FACTOR } else { cause }
     }
+}
+
+/// The events for the gain and the loss of a membership, and their target.
+pub(crate) fn name_membership(
+    rows: &dyn Read,
+    account: AccountId,
+    id: GroupId,
+    member: Principal,
+) -> Result<([&'static str; 2], String), Rejection> {
+    let group = Resource::Group(id);
+    Ok(match organization::groups::owner_of(rows, account, id)? {
+        None => (MEMBER_ACTIONS, format!("{group} {member}")),
+        Some(owner) if owner == id => (
+            ["organization.add-member", "organization.remove-member"],
+            format!("{} {member}", organization::target(owner)),
+        ),
+        Some(owner) => (
+            ["organization.add-group-member", "organization.remove-group-member"],
+            format!("{} {group} {member}", organization::target(owner)),
+        ),
+    })
 }
 
 fn is_right(table: TableTag, value: Option<&[u8]>) -> Result<bool, Rejection> {

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{Expiring, expiry, guard, of_member, of_user, or_never, store};
 use crate::authority::{Me, system_only};
 use crate::group::{self, GroupCommand};
+use crate::organization;
 use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::{Context, GroupId, Principal, Rejection, Reply, Resource, Timestamp, UserId, level, user};
 
@@ -106,6 +107,9 @@ fn may_add_member(
     member: &Principal,
     date: Option<Timestamp>,
 ) -> Result<(), Rejection> {
+    if organization::exists(me.rows(), me.account(), group) {
+        return me.need(crate::authority::permission::WRITE_ORGANIZATIONS);
+    }
     if !group::is_member(me.rows(), me.account(), group, member) {
         return me.add_to_group(group);
     }
@@ -141,7 +145,10 @@ fn add_member(
     member: Principal,
     date: Option<Timestamp>,
 ) -> Result<Reply, Rejection> {
-    let is_new = GroupCommand::AddMember { group, member }.apply(context)? != Reply::Changed(false);
+    let is_in_organization = organization::exists(context.rows, context.account, group)
+        && group::is_member(context.rows, context.account, group, &member);
+    let is_new = !is_in_organization
+        && GroupCommand::AddMember { group, member }.apply(context)? != Reply::Changed(false);
     let is_changed = of_member(context.rows, context.account, group, &member)? != date;
 
     if is_changed {

@@ -6,9 +6,7 @@ use super::{Expiring, Pending, store};
 use crate::directory::ldap;
 use crate::rows::tables;
 use crate::user::{self, UserStatus};
-use crate::{
-    AccountId, Context, Principal, Read, Rejection, Reply, Resource, Timestamp, UserId, audit, group, mail,
-};
+use crate::{AccountId, Context, Principal, Read, Rejection, Reply, Timestamp, UserId, audit, group, mail};
 
 /// The detail of the audit records of an expiry.
 pub const EXPIRED: &str = "expired";
@@ -84,8 +82,9 @@ fn apply(context: &mut Context<'_>, Pending { of, at }: Pending) -> Result<(), R
         Expiring::User(id) => disable(context, id),
         Expiring::Member(id, member) => {
             group::remove(context, id, &member)?;
-            let target = format!("{} {member}", Resource::Group(id));
-            audit::append_beside(context, "group.remove-member", target, EXPIRED)
+            let ([_, event], target) =
+                audit::rights::name_membership(context.rows, context.account, id, member)?;
+            audit::append_beside(context, event, target, EXPIRED)
         }
     }
 }

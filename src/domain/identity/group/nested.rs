@@ -69,6 +69,15 @@ pub fn all_groups_of(
     walk(groups_of(rows, account, principal)?, |group| parents_of(rows, account, group))
 }
 
+/// The same with the principal's organizations and their groups: all whose bindings on resources count.
+pub fn all_grantees_of(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+) -> Result<Reached, Rejection> {
+    above_any(rows, account, super::groups_and_organizations_of(rows, account, principal)?)
+}
+
 /// The group, and all groups that contain it.
 pub fn above(rows: &dyn Read, account: AccountId, group: GroupId) -> Result<Reached, Rejection> {
     above_any(rows, account, vec![group])

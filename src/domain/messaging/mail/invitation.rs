@@ -5,6 +5,7 @@
 //! invitation, because a stranger may have entered the address.
 
 pub(super) mod by_manager;
+pub(crate) mod by_organization;
 pub mod by_provider;
 pub(crate) mod deleted_roles;
 pub mod expired;
@@ -24,6 +25,7 @@ use crate::credential::origin::{self, Chosen};
 use crate::credential::ssh_key;
 use crate::effective::{Grantor, Source};
 use crate::federation::exclusive;
+use crate::organization;
 use crate::rows::tables;
 use crate::user::{self, PasswordlessUser, User};
 use crate::{
@@ -64,7 +66,8 @@ pub fn find(
 ) -> Result<Option<Invitation>, Rejection> {
     match find_stored(rows, account, id)? {
         Some(invitation) if is_valid(rows, account, &invitation, now)? => Ok(Some(invitation)),
-        Some(_) | None => Ok(None),
+        Some(_) => Ok(None),
+        None => Ok(organization::invitations::find(rows, account, id, now)?.map(Invitation::from)),
     }
 }
 
@@ -488,6 +491,11 @@ pub(super) fn accept(
 ) -> Result<Reply, Rejection> {
     let user = new.id;
     link::must_be_open(context)?;
+    if let Some(invitation) = organization::invitations::find(context.rows, context.account, id, context.at)?
+    {
+        return by_organization::accept(context, &invitation, new, password);
+    }
+
     let found = find(context.rows, context.account, id, context.at)?;
     let found = found.ok_or(Rejection::LinkExpired)?;
     crate::language::adopt(context, user, found.language.as_ref())?;

@@ -97,6 +97,8 @@ pub enum Content {
     ConfirmSupport,
     /// A link with which a user without a password chooses one.
     FirstPassword,
+    /// An invitation into this organization, for a new or an existing user.
+    OrganizationInvitation(crate::GroupId),
 }
 
 /// An event that the user should know about, because an attacker may have caused it. New variants go at the end.
@@ -239,7 +241,9 @@ impl Content {
                 Some(Purpose::NewPassword)
             }
             Self::ConfirmAddress | Self::StepUpCode => Some(Purpose::Address),
-            Self::Invitation | Self::Registration => Some(Purpose::Invitation),
+            Self::Invitation | Self::OrganizationInvitation(_) | Self::Registration => {
+                Some(Purpose::Invitation)
+            }
             Self::SignIn => Some(Purpose::SignIn),
             Self::ConfirmSupport => Some(Purpose::Support),
             Self::AddressChanged { .. } => Some(Purpose::Undo),
@@ -254,7 +258,7 @@ impl Content {
             Self::AddressRestored => TextKind::AddressRestored,
             Self::ConfirmAddress => TextKind::ConfirmAddress,
             Self::ConfirmSupport => TextKind::ConfirmSupport,
-            Self::Invitation => TextKind::Invitation,
+            Self::Invitation | Self::OrganizationInvitation(_) => TextKind::Invitation,
             Self::Registration => TextKind::Registration,
             Self::SignIn => TextKind::SignIn,
             Self::StepUpCode => TextKind::StepUpCode,
@@ -304,6 +308,8 @@ impl Content {
     pub(crate) const fn level(&self) -> u32 {
         if let Self::Sample { kind, .. } = self {
             kind.level()
+        } else if let Self::OrganizationInvitation(_) = self {
+            crate::level::ORGANIZATIONS
         } else if let Self::Notice(
             Notice::PasswordSetByAdministrator
             | Notice::FactorRemovedByAdministrator(_)
@@ -338,6 +344,7 @@ impl Content {
             | Self::AddressRestored
             | Self::ConfirmAddress
             | Self::Invitation
+            | Self::OrganizationInvitation(_)
             | Self::SignIn
             | Self::AddressChanged { .. }
             | Self::AddressReplaced
@@ -363,7 +370,10 @@ impl Content {
             | Self::AddressChanged { .. }
             | Self::Test
             | Self::Sample { .. } => 0,
-            Self::Invitation | Self::PasswordDemanded | Self::FirstPassword => 1,
+            Self::Invitation
+            | Self::OrganizationInvitation(_)
+            | Self::PasswordDemanded
+            | Self::FirstPassword => 1,
             Self::AddressReplaced | Self::Notice(_) => 2,
         }
     }

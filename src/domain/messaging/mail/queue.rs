@@ -190,6 +190,7 @@ pub(super) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
 fn remove(context: &mut Context<'_>, mail: &Mail) -> Result<(), Rejection> {
     sent::forget(context, mail);
     invitation::forget(context, mail.id);
+    crate::organization::invitations::forget(context, mail.id)?;
     author::forget(context, mail.id);
     crate::hosted::forget_link(context, mail.id);
     store(context, mail.id, None)

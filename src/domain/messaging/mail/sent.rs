@@ -217,16 +217,22 @@ pub(super) fn forget(context: &mut Context<'_>, mail: &Mail) {
 
 /// The id by which mails to a recipient are counted. Without a user, it is derived from the address.
 pub(super) fn recipient_id(user: Option<UserId>, email: &Email) -> UserId {
-    user.unwrap_or_else(|| {
-        let hash: [u8; 32] = Sha256::digest([b"email\0", email.folded().as_bytes()].concat()).into();
-        let mut bytes = [0; 16];
-        bytes.iter_mut().zip(hash).for_each(|(to, from)| *to = from);
-        UserId::new(uuid::Builder::from_custom_bytes(bytes).into_uuid())
-    })
+    user.unwrap_or_else(|| derive_id(b"email\0", email))
+}
+
+fn derive_id(prefix: &[u8], email: &Email) -> UserId {
+    let hash: [u8; 32] = Sha256::digest([prefix, email.folded().as_bytes()].concat()).into();
+    let mut bytes = [0; 16];
+    bytes.iter_mut().zip(hash).for_each(|(to, from)| *to = from);
+    UserId::new(uuid::Builder::from_custom_bytes(bytes).into_uuid())
 }
 
 /// The same for an email with this content.
 pub(super) fn counted_by(user: Option<UserId>, email: &Email, content: &Content) -> UserId {
+    // Otherwise one organization could use up the limit of another, or learn whom that has invited.
+    if let Content::OrganizationInvitation(organization) = content {
+        return derive_id(organization.uuid().as_bytes(), email);
+    }
     if *content == Content::ConfirmSupport { support::NOBODY } else { recipient_id(user, email) }
 }
 

@@ -23,7 +23,7 @@ pub fn fingerprint(
     state.add_revision(&Resource::OpenIdSettings)?;
     // These tables have a small limit.
     state.add(&[
-        tables::PROVIDER.revisions(rows, account),
+        crate::federation::provider::list_revisions(rows, account),
         tables::DIRECTORY.revisions(rows, account),
         tables::WEBHOOK.revisions(rows, account),
         tables::WEBHOOK_HEADER.revisions(rows, account),

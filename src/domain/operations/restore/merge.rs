@@ -33,6 +33,7 @@ use crate::openid::client::{Client, ClientKeys};
 use crate::openid::federated::FederatedCredential;
 use crate::openid::keycloak;
 use crate::openid::secret::ClientSecret;
+use crate::organization;
 use crate::rows::{Kind, RestoreRule, TableTag, encode, from_bytes, prefix_of_table, tables, void};
 use crate::saml::application::Saml;
 use crate::saml::imported as name_ids;
@@ -113,7 +114,7 @@ tags! {
     API_KEY_HASH, APP_PASSWORD, SESSION, PRINCIPAL_SESSION, REFRESH, SESSION_EXPIRY, SESSION_REFRESH, SESSION_PROOF, DELETION,
     OPENID_CLIENT, CLIENT_SECRET, CLIENT_SAML, MAIL, PROVIDER_STATE, IDENTITY, IDENTITY_OWNER, MANAGED_GROUP, HASH_KEY,
     LDAP_PASSWORD_VERSION, GRANTED, EXPIRY, END_DATE, END_DATE_DUE, PRINCIPAL_END_DATE, FEDERATED_CREDENTIAL, USER_NAME,
-    USER_EMAIL, SUBJECT_OWNER, IMPORTED_NAME_ID
+    USER_EMAIL, SUBJECT_OWNER, IMPORTED_NAME_ID, ORGANIZATION, ORGANIZATION_SLUG, GROUP_OWNER
 }
 
 /// The position of a table in the merge. Nodes of two releases must agree on it. A new table comes last in its phase, so it needs
@@ -289,6 +290,9 @@ impl Merge<'_> {
         let known_keys = versions.keys().filter(|_| is_known).filter_map(|key| key.get(prefix.len()..));
         let exemptions = Exemptions::of_page(self.now, self.account, table.tag, known_keys)?;
         let has_removals = is_known && kept_out::has_any(self.now, self.account);
+        let organizations =
+            Some(organization::restore::Sides { now: self.now, backup: self.backup, account: self.account })
+                .filter(|_| is_known && organization::has_any(self.backup, self.account));
         let mut dropped_tokens = DroppedTokens::new(self.now, self.backup, self.account, self.at);
         let records_rights = ChangedRights::are_recorded(self.now, mode)?;
         let mut rights = Vec::new();
@@ -320,6 +324,11 @@ impl Merge<'_> {
             }
             if has_removals {
                 value = kept_out::correct(self.now, self.account, (table.tag, rest), value)?;
+            }
+            if let Some(sides) = organizations.as_ref().filter(|_| value.is_some())
+                && sides.is_kept_out(table.tag, rest)?
+            {
+                value = None;
             }
             if mode.drops_api_keys() {
                 value = reopening::drop_credentials(table.tag, value)?;
@@ -415,8 +424,11 @@ impl Merge<'_> {
             }
             // Both hash keys are the same, but that of the backup may be sealed with a retired key-encryption key.
             // Applications still know a `sub` or `NameID` that is newer than the backup, so it stays reserved.
-            HASH_KEY | SUBJECT_OWNER => current.clone().or_else(|| saved.clone()),
+            HASH_KEY | SUBJECT_OWNER | ORGANIZATION_SLUG | GROUP_OWNER => {
+                current.clone().or_else(|| saved.clone())
+            }
             IMPORTED_NAME_ID => saved.clone().or_else(|| current_if(name_ids::is_owner_key(rest))),
+            ORGANIZATION => organization::restore::merge(current.as_deref(), saved.as_deref())?,
             FACTOR | FAILED_CODES => self.factor((table.tag, rest), row, is_known)?,
             IDENTITY if !is_known => self.identities().identity(rest, saved.as_deref(), saved.as_deref())?,
             IDENTITY => self.identities().identity(rest, current.as_deref(), saved.as_deref())?,

@@ -43,6 +43,11 @@ use crate::openid::consent::Consent;
 use crate::openid::federated::FederatedCredential;
 use crate::openid::key::Key;
 use crate::openid::secret::ClientSecret;
+use crate::organization::Organization;
+use crate::organization::domains::{Domain, DomainState};
+use crate::organization::groups::OrganizationGroup;
+use crate::organization::scim::users::ScimUser;
+use crate::organization::scim::{Directory as OrganizationDirectory, DirectoryKey};
 use crate::password_source::PasswordSource;
 use crate::provisioning::{Evidence, Fault, Finding, GroupLink, Hold, Progress, Provisioning, UserLink};
 use crate::resource::Registered;
@@ -219,7 +224,26 @@ macro_rules! has_times {
     )*};
 }
 
+impl HasTimes for DomainState {
+    fn each_time(&mut self, change: &mut dyn FnMut(&mut Timestamp)) {
+        match self {
+            Self::Pending => {}
+            Self::Verified { at, missing_since } => {
+                at.each_time(change);
+                missing_since.each_time(change);
+            }
+            Self::Vouched { at } | Self::Suspended { at } => at.each_time(change),
+        }
+    }
+}
+
 has_times! {
+    Organization { created_at, updated_at } but { id, slug, name, require, requires_sso, attributes, max_members };
+    OrganizationGroup { created_at, updated_at } but { id, name, external_id };
+    OrganizationDirectory { keys, created_at } but { id, organization, name };
+    DirectoryKey { created_at, expires_at } but { id, hash, label, created_by };
+    ScimUser { created_at, updated_at } but { user_name, external_id, email, first_name, last_name, attributes };
+    Domain { state, created_at } but { name, token };
     Account { created_at, state } but { id, owner };
     RetentionChange { announced_at } but { in_force, requested, is_confirmed };
     AccessReview { settings, created_at, closed_at } but {

@@ -484,7 +484,7 @@ impl Sides<'_> {
     }
 
     fn name_group(&self, id: GroupId) -> Result<Item, Rejection> {
-        let name = group::find(self.after, self.account, id)?.map(|row| row.value.name.to_string());
+        let name = group::find_any(self.after, self.account, id)?.map(|row| row.value.name.to_string());
         Ok(Item::new("group", &id, &name.unwrap_or_default()))
     }
 

@@ -98,7 +98,7 @@ impl RestoreOptions {
             }
         }
 
-        let current = tables::PROVIDER.count(now, account, &[], MAX_PROVIDERS);
+        let current = crate::federation::provider::list_revisions(now, account).len();
         if current + deleted.len() > MAX_PROVIDERS {
             let what = "identity providers".to_owned();
             return Err(Rejection::LimitReached { what, limit: MAX_PROVIDERS as u64 });

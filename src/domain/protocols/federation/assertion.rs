@@ -90,6 +90,9 @@ impl Assertion {
         if !provider.is_enabled {
             return Err(Denial::ProviderDisabled.into());
         }
+        if let Some(organization) = provider.id.organization() {
+            super::of_organization::check_domain(rows, account, (organization, &provider), self)?;
+        }
         if provider.saml().is_some_and(|saml| saml.version != self.saml_version) {
             return Err(Denial::Expired.into());
         }

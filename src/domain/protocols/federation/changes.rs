@@ -53,11 +53,9 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewProvider) -> Result<Rep
     {
         return Err(Rejection::IdTaken);
     }
-    at_most(
-        "identity providers",
-        tables::PROVIDER.count(rows, account, &[], MAX_PROVIDERS) + 1,
-        MAX_PROVIDERS,
-    )?;
+    if new.id.organization().is_none() {
+        at_most("identity providers", provider::list_revisions(rows, account).len() + 1, MAX_PROVIDERS)?;
+    }
     let defaults = Provider {
         id: new.id.clone(),
         uid: new.uid,
@@ -147,7 +145,8 @@ fn changed(
     changes: &ProviderChanges,
 ) -> Result<Provider, Rejection> {
     let changes = changes.clone();
-    if let Some(mapping) = &changes.groups {
+    // An organization's provider maps to roles, which it has checked itself.
+    if let Some(mapping) = changes.groups.as_ref().filter(|_| before.id.organization().is_none()) {
         at_most("mapped groups per provider", mapping.map.len(), MAX_MAPPED_GROUPS)?;
         for id in mapping.map.values() {
             group::must_exist(context.rows, context.account, *id, "groups")?;

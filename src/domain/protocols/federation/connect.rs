@@ -141,6 +141,10 @@ fn add(
         factor::check_policies(rows, account, (id, own), context.address, Assurance::TwoFactors, context.at)?;
     }
 
+    if let Some(organization) = provider.id.organization() {
+        crate::organization::sso::admit(context, (organization, provider), id, assertion)?;
+    }
+    let (rows, account) = (&*context.rows, context.account);
     let is_used = session::find(rows, account, attempt)?.is_some();
     if provider.trusts_mfa && !replaces_code {
         factor::unconfirmed::note(context, id)?;

@@ -97,6 +97,7 @@ pub(crate) fn check_own_address(
     id: UserId,
     email: Option<&Email>,
 ) -> Result<(), Rejection> {
+    crate::organization::sso::check_own_address(rows, account, id, email)?;
     if !enforcement::is_used(rows, account) {
         return Ok(());
     }

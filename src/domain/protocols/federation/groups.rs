@@ -16,6 +16,7 @@ use crate::credential::origin;
 use crate::effective::{self, Grantor, Source};
 use crate::group::{self, GroupCommand, nested};
 use crate::openid::revocation::ListedReview;
+use crate::organization::sso;
 use crate::rows::tables;
 use crate::rule::Rule;
 use crate::user::User;
@@ -40,6 +41,13 @@ pub(super) fn synchronize(
     provider: &Provider,
     assertion: &Assertion,
 ) -> Result<(), Rejection> {
+    if let Some(organization) = provider.id.organization() {
+        let by = Grantor::of(Source::Provider(provider.id.clone()));
+        let admit =
+            |context: &mut Context<'_>| sso::admit(context, (organization, provider), user, assertion);
+        return guard::attribute(context, &by, admit);
+    }
+
     let member = Principal::User(user);
     let mut commands = Vec::new();
     for (group, is_wanted) in wanted(context, provider, assertion)? {

@@ -181,7 +181,8 @@ pub(super) fn remove(
         .partition(|(one, at)| one.id == identity && at.id == *provider);
     let (identity, provider) = meant.into_iter().next().ok_or(Rejection::NotFound(Noun::Identity))?;
     if matches!(context.caller, Caller::SignedIn { principal, .. } if *principal == Principal::User(id)) {
-        let is_bound = provider.is_exclusive && exclusive::applies_to(rows, account, id)?;
+        let is_bound = (provider.is_exclusive && exclusive::applies_to(rows, account, id)?)
+            || crate::organization::sso::holds_member(rows, account, &provider, id)?;
         if is_bound || !(others.iter().any(|(_, at)| at.is_enabled) || has_credential(rows, account, &user)?)
         {
             return Err(Rejection::LastCredential);

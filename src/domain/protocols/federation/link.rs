@@ -66,6 +66,12 @@ pub enum Denial {
     /// See [`super::former_owner`]. Also for the date of an invitation to the address.
     #[error("the end date of an invitation, or of the user who last had this identity, has passed")]
     EndDatePassed,
+    /// The provider's organization has neither added nor invited the user, or has removed her.
+    #[error("the user is not a member of the organization")]
+    NotMember,
+    /// A factor would also open what the user has outside the provider's organization.
+    #[error("the user must add the first MFA factor after a sign-in without the organization's provider")]
+    OwnSignInNeeded,
 }
 
 impl From<Denial> for Rejection {
@@ -94,6 +100,9 @@ pub fn decide(rows: &dyn Read, account: AccountId, assertion: &Assertion) -> Res
     let provider = assertion.accepted_by(rows, account)?;
     let decision = match identity::owner(rows, account, provider.uid, &assertion.subject)? {
         Some(user) => Decision::Known(user),
+        None if let Some(organization) = provider.id.organization() => {
+            super::of_organization::decide(rows, account, (organization, &provider), assertion)?
+        }
         None => match by_directory(rows, account, &provider, assertion)? {
             Some(user) => Decision::Provisioned(user),
             None => by_email(rows, account, &provider, assertion)?,
@@ -146,13 +155,8 @@ fn by_email(
         return Err(Denial::DomainNotAllowed.into());
     }
     let Some(user) = holder_of(rows, account, email)? else {
-        // A username may have the form of an address. It identifies nobody, but it occupies the login.
-        let is_taken = email.keys().iter().any(|key| {
-            tables::USER_EMAIL.has(rows, account, key.as_bytes())
-                || tables::USER_NAME.has(rows, account, key.as_bytes())
-        });
         return if provider.creates_users
-            && !is_taken
+            && is_free(rows, account, email)
             && exclusive::allows_new(rows, account, &email.address, provider)?
         {
             Ok(Decision::Create)
@@ -201,12 +205,20 @@ fn may_be_intruders_address(rows: &dyn Read, account: AccountId, user: &User) ->
         && !factor::is_address_trusted(rows, account, user)?)
 }
 
-fn not_linked(provider: &Provider) -> Rejection {
+pub(super) fn not_linked(provider: &Provider) -> Rejection {
     if provider.link == LinkPolicy::Never {
         Denial::NotLinked.into()
     } else {
         Denial::ConfirmationNeeded.into()
     }
+}
+
+/// A username may have the form of an address. It identifies nobody, but it occupies the login.
+pub(super) fn is_free(rows: &dyn Read, account: AccountId, email: &AssertedEmail) -> bool {
+    !email.keys().iter().any(|key| {
+        tables::USER_EMAIL.has(rows, account, key.as_bytes())
+            || tables::USER_NAME.has(rows, account, key.as_bytes())
+    })
 }
 
 /// The user who has this email address. Other spellings count only if they lead to one user.
@@ -229,7 +241,7 @@ pub(super) fn holder_of(
     }
 }
 
-fn has_identity_at(
+pub(super) fn has_identity_at(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,

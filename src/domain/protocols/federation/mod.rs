@@ -17,6 +17,7 @@ pub(crate) mod groups;
 pub mod identity;
 pub mod link;
 pub mod oauth;
+mod of_organization;
 pub mod options;
 mod protocol;
 pub mod provider;

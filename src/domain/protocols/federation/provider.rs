@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::ControlFlow;
 
 use serde::{Deserialize, Serialize};
 
@@ -57,7 +58,7 @@ pub struct GroupMapping {
     pub map: BTreeMap<Label, GroupId>,
 }
 
-/// The ID that an administrator chose. It has the form of a client ID.
+/// The ID that an administrator chose. It has the form of a client ID; for an organization's provider, after `~ORGANIZATION.`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ProviderId(String);
@@ -83,6 +84,10 @@ pub struct ProviderState {
 
 /// The most providers of an account.
 pub const MAX_PROVIDERS: usize = 100;
+
+/// No other ID has it, and it sorts after all their characters. So the account's own providers come first in their table.
+const ORGANIZATION_MARK: char = '~';
+const MAX_LOCAL_NAME: usize = 64;
 
 impl Provider {
     /// Whether sign-ins set the members of this group.
@@ -174,9 +179,40 @@ impl ProviderId {
         ClientId::parse(text).map(|_| Self(text.to_owned())).map_err(|_| Rejection::invalid("id", rule))
     }
 
+    /// The ID of an organization's provider that its administrators call `name`.
+    pub fn of_organization(organization: GroupId, name: &str) -> Result<Self, Rejection> {
+        if name.len() > MAX_LOCAL_NAME {
+            return Err(Rejection::invalid("id", "must have at most 64 characters"));
+        }
+        Ok(Self(format!("{ORGANIZATION_MARK}{organization}.{}", Self::parse(name)?)))
+    }
+
+    /// Like [`Self::parse`], but it also accepts the ID of an organization's provider. Only for the URLs of a sign-in.
+    pub fn parse_any(text: &str) -> Result<Self, Rejection> {
+        match split_id(text) {
+            Some((organization, name)) => Self::of_organization(organization, name),
+            None => Self::parse(text),
+        }
+    }
+
+    /// The organization whose provider it names.
+    pub fn organization(&self) -> Option<GroupId> {
+        split_id(&self.0).map(|(organization, _)| organization)
+    }
+
+    /// The ID without its organization.
+    pub fn local_name(&self) -> &str {
+        split_id(&self.0).map_or(&self.0, |(_, name)| name)
+    }
+
     pub fn as_str(&self) -> &str {
         &self.0
     }
+}
+
+fn split_id(text: &str) -> Option<(GroupId, &str)> {
+    let (organization, name) = text.strip_prefix(ORGANIZATION_MARK)?.split_once('.')?;
+    Some((organization.parse().ok()?, name))
 }
 
 impl fmt::Display for ProviderId {
@@ -189,7 +225,7 @@ impl TryFrom<String> for ProviderId {
     type Error = Rejection;
 
     fn try_from(text: String) -> Result<Self, Rejection> {
-        Self::parse(&text)
+        Self::parse_any(&text)
     }
 }
 
@@ -250,9 +286,47 @@ pub fn find_by_uid(
     Ok(find(rows, account, &state.id)?.map(|row| row.value))
 }
 
-/// All providers of the account, ordered by ID.
+/// The account's own providers, ordered by ID.
 pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<Stored<Provider>>, Rejection> {
-    let page = tables::PROVIDER.scan(rows, account, &[], None, usize::MAX)?;
+    let own = list_revisions(rows, account).len();
+    let page = tables::PROVIDER.scan(rows, account, &[], None, own)?;
+    Ok(page.into_iter().map(|(_, row)| row).collect())
+}
+
+/// Their IDs and revisions. It decodes no row, and stops at the first provider of an organization.
+pub(crate) fn list_revisions(rows: &dyn Read, account: AccountId) -> Vec<(Vec<u8>, u64)> {
+    let prefix = tables::PROVIDER.key(account, &[]);
+    let mut found = Vec::new();
+    rows.scan(&prefix, None, &mut |key, row| {
+        let id = key.get(prefix.len()..).unwrap_or_default();
+        if id.first() == Some(&(ORGANIZATION_MARK as u8)) {
+            return ControlFlow::Break(());
+        }
+        found.push((id.to_vec(), row.revision));
+        ControlFlow::Continue(())
+    });
+    found
+}
+
+/// At most `limit` providers of the account and of all its organizations that follow `after`, ordered by ID.
+pub fn list_all(
+    rows: &dyn Read,
+    account: AccountId,
+    after: Option<&ProviderId>,
+    limit: usize,
+) -> Result<Vec<Stored<Provider>>, Rejection> {
+    let after = after.map(|id| id.as_str().as_bytes());
+    let page = tables::PROVIDER.scan(rows, account, &[], after, limit)?;
+    Ok(page.into_iter().map(|(_, row)| row).collect())
+}
+
+pub(crate) fn list_of_organization(
+    rows: &dyn Read,
+    account: AccountId,
+    organization: GroupId,
+) -> Result<Vec<Stored<Provider>>, Rejection> {
+    let prefix = format!("{ORGANIZATION_MARK}{organization}.");
+    let page = tables::PROVIDER.scan(rows, account, prefix.as_bytes(), None, usize::MAX)?;
     Ok(page.into_iter().map(|(_, row)| row).collect())
 }
 

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::assertion::Assertion;
 use super::identity::AddedBy;
 use super::link::{self, Decision, Denial};
+use super::of_organization;
 use super::provider::{self, Provider};
 use super::sessions::Via;
 use super::{groups, identity};
@@ -18,6 +19,7 @@ use crate::factor::{self, PROVE_WITHIN};
 use crate::mail::invitation;
 use crate::openid::email;
 use crate::openid::session::Factor;
+use crate::organization::members;
 use crate::rule::Rule;
 use crate::session::{Factors, First, NewFactor, Proof};
 use crate::user::{self, PasswordlessUser, User, UserChanges, UserCommand};
@@ -132,7 +134,7 @@ pub(crate) fn admit(
             let user = begin(context, &provider, assertion, decision, *new_user)?;
             if needs_factor(context, &user, &provider, assertion, *wanted)? {
                 if !factor::has_any(context.rows, context.account, user.id)? {
-                    check_may_enrol(context, user.id)?;
+                    check_may_enrol_at(context, &provider, user.id)?;
                 }
                 return Ok(Err(Reply::FactorNeeded { user: user.id, epoch: user.epoch }));
             }
@@ -145,7 +147,10 @@ pub(crate) fn admit(
         }
         Step::NewFactor(new) => {
             let user = continuing(context, decision, new.user, new.first)?;
-            check_may_enrol(context, user.id)?;
+            check_may_enrol_at(context, &provider, user.id)?;
+            if provider.id.organization().is_some() {
+                of_organization::use_email_code(context, new, &user)?;
+            }
             factor::enrol(context, new, &user, browser)?;
             user.id
         }
@@ -161,14 +166,21 @@ pub(crate) fn admit(
         link::confirm_email(context, user, &provider, assertion)?;
     }
     update_profile(context, user, &provider, assertion)?;
-    lockout::signed_in(context, user)?;
+
+    // A known IP address may guess passwords apart from strangers, so no organization's provider makes one known.
+    let is_of_account = provider.id.organization().is_none();
+    if is_of_account || user::find_password(context.rows, context.account, user)?.is_none() {
+        lockout::signed_in(context, user)?;
+    }
     let epoch =
         provider::state(context.rows, context.account, provider.uid)?.ok_or(Rejection::Damaged)?.epoch;
     let via =
         Via { provider: provider.uid, identity: identity::id_of(provider.uid, &assertion.subject), epoch };
     let mut factors = vec![Factor::Provider];
     if provider.trusts_mfa && assertion.has_mfa {
-        factor::provider_mfa::record_sign_in(context, user, provider.uid)?;
+        if is_of_account {
+            factor::provider_mfa::record_sign_in(context, user, provider.uid)?;
+        }
         let is_dated = assertion.authenticated_at.is_some();
         factors.push(if is_dated { Factor::ProviderMfa } else { Factor::UndatedProviderMfa });
     }
@@ -196,6 +208,9 @@ fn begin(
             roles: Vec::new(),
         };
         UserCommand::CreatePasswordless(new).apply(context)?;
+        if let Some(organization) = provider.id.organization() {
+            members::record_created(context, organization, id)?;
+        }
         if let Some(email) = &assertion.email {
             let authority = assertion.is_authoritative(provider, &[]).then_some(provider);
             invitation::by_provider::apply(context, id, &email.address, authority)?;
@@ -243,6 +258,13 @@ fn needs_factor(
         || groups::would_require_mfa(context, user, provider, assertion)?)
 }
 
+fn check_may_enrol_at(context: &Context<'_>, provider: &Provider, user: UserId) -> Result<(), Rejection> {
+    match provider.id.organization() {
+        Some(organization) => of_organization::check_may_enrol(context, organization, user),
+        None => check_may_enrol(context, user),
+    }
+}
+
 pub(crate) fn check_may_enrol(context: &Context<'_>, user: UserId) -> Result<(), Rejection> {
     match operator::rights(context.rows, context.account, &Principal::User(user))? {
         Some(_) => Err(Denial::OperatorNeedsFactor.into()),
@@ -283,6 +305,12 @@ fn update_profile(
     if !provider.updates_profile || directory::of_user(context.rows, context.account, id)?.is_some() {
         return Ok(());
     }
+    if let Some(organization) = provider.id.organization()
+        && members::has_anything_outside(context.rows, context.account, organization, id)?
+    {
+        return Ok(());
+    }
+
     let (first_name, last_name) =
         (filled(assertion.first_name.as_ref()), filled(assertion.last_name.as_ref()));
     let before = user::existing(context.rows, context.account, id)?;

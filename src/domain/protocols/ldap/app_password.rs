@@ -195,7 +195,7 @@ pub(super) fn create(context: &mut Context<'_>, new: &NewAppPassword) -> Result<
     let assurance = Assurance::of(&shown);
     let circumstances = Circumstances::of_bind(assurance, context.at);
     match access::denial(rows, account, &Principal::User(user), (&client, &[]), circumstances)? {
-        Some(Denial::NotAdmitted(_)) => return Err(unknown()),
+        Some(Denial::NotAdmitted(_) | Denial::Organization(..)) => return Err(unknown()),
         Some(
             Denial::Assurance(_, required)
             | Denial::Policy(_, Violation { unmet: Unmet::Assurance(required), .. }),

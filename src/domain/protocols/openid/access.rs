@@ -58,6 +58,8 @@ pub enum Denial {
     /// The principal is admitted everywhere, but the session is too weak.
     Assurance(ClientId, Assurance),
     Policy(ClientId, Violation),
+    /// Never for its assurance, which is [`Denial::Assurance`].
+    Organization(ClientId, crate::organization::access::Obstacle),
 }
 
 /// A principal for which any number of rules are tried. Its groups and their roles are read at most once.
@@ -73,7 +75,7 @@ impl Denial {
     /// What the principal lacks.
     pub const fn unmet(&self) -> Unmet {
         match self {
-            Self::NotAdmitted(_) => Unmet::Deny,
+            Self::NotAdmitted(_) | Self::Organization(..) => Unmet::Deny,
             Self::Assurance(_, required) => Unmet::Assurance(*required),
             Self::Policy(_, violation) => violation.unmet,
         }

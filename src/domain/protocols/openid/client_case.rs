@@ -8,8 +8,9 @@ use super::client::ClientId;
 use super::session::{ClientSession, factors};
 use crate::access_policy::sessions::{self, Addresses};
 use crate::access_policy::{self, Authenticated, Case, Circumstances, Target, Verdict};
+use crate::organization::access::{self as organization, Obstacle, SignIn};
 use crate::session::Session;
-use crate::{AccountId, Label, Principal, Read, Rejection, Timestamp};
+use crate::{AccountId, GroupId, Label, Principal, ProviderUid, Read, Rejection, Timestamp};
 
 #[derive(Clone, Copy, Debug)]
 pub struct ClientCase<'a> {
@@ -19,6 +20,10 @@ pub struct ClientCase<'a> {
     pub assurance: Assurance,
     pub addresses: Addresses,
     pub authenticated: Authenticated,
+    /// The organization for which the session acts.
+    pub organization: Option<GroupId>,
+    /// The provider at which the user has signed in.
+    pub via: Option<ProviderUid>,
     pub now: Timestamp,
 }
 
@@ -38,6 +43,8 @@ impl<'a> ClientCase<'a> {
             assurance: Assurance::of(&factors(rows, account, session.id)?),
             addresses: sessions::terms_of(rows, account, session.id)?.addresses,
             authenticated: Authenticated::At(own.authenticated_at),
+            organization: organization::of_session(rows, account, session.id)?,
+            via: session.method.via().map(|via| via.provider),
             now,
         })
     }
@@ -48,7 +55,23 @@ impl<'a> ClientCase<'a> {
         circumstances: Circumstances,
     ) -> Self {
         let Circumstances { assurance, address, authenticated, now } = circumstances;
-        Self { who, client, resources, assurance, addresses: [address; 2], authenticated, now }
+        Self {
+            who,
+            client,
+            resources,
+            assurance,
+            addresses: [address; 2],
+            authenticated,
+            organization: None,
+            via: None,
+            now,
+        }
+    }
+
+    /// The same use by a session of this provider, for this organization or without one.
+    #[must_use]
+    pub const fn in_organization(self, organization: Option<GroupId>, via: Option<ProviderUid>) -> Self {
+        Self { organization, via, ..self }
     }
 
     #[must_use]
@@ -63,15 +86,34 @@ impl<'a> ClientCase<'a> {
         distinct.map(move |address| Circumstances { assurance, address, authenticated, now })
     }
 
-    /// The gravest [`access::denial`] at its addresses.
+    /// The gravest [`access::denial`] at its addresses, or that of its organization.
     pub fn denial(&self, rows: &dyn Read, account: AccountId) -> Result<Option<Denial>, Rejection> {
-        let mut gravest: Option<Denial> = None;
+        let mut gravest = self.find_organization_denial(rows, account)?;
         for circumstances in self.circumstances() {
             let found =
                 access::denial(rows, account, &self.who, (self.client, self.resources), circumstances)?;
             gravest = gravest.into_iter().chain(found).min_by_key(Denial::rank);
         }
         Ok(gravest)
+    }
+
+    /// A service account belongs to no organization.
+    fn find_organization_denial(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+    ) -> Result<Option<Denial>, Rejection> {
+        let Principal::User(user) = self.who else { return Ok(None) };
+        let sign_in = SignIn { user, via: self.via, assurance: self.assurance };
+
+        let obstacle =
+            organization::find_obstacle_at(rows, account, self.client, sign_in, self.organization)?;
+        Ok(obstacle.map(|obstacle| match obstacle {
+            Obstacle::Assurance(required) => Denial::Assurance(self.client.clone(), required),
+            Obstacle::Confined | Obstacle::Missing | Obstacle::NotMember | Obstacle::NeedsSso => {
+                Denial::Organization(self.client.clone(), obstacle)
+            }
+        }))
     }
 
     /// Whether its tokens may also be for this client.

@@ -356,6 +356,7 @@ fn queue(
     } else {
         expiry::delete(context, &tables::LOGOUT_TARGET, &key.bytes())?;
         forget_target(context, &key)?;
+        crate::organization::sessions::forget_target(context, &key)?;
     }
     if is_wanted {
         let logout = Logout { revision: sweep.revision, target: key };

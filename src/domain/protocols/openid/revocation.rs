@@ -90,6 +90,15 @@ impl Affected {
     }
 }
 
+/// Stores the rejection of one principal's credentials, for work that runs no guards.
+pub(crate) fn review_principal(context: &mut Context<'_>, principal: &Principal) -> Result<(), Rejection> {
+    let mut search = Search::new(context.rows, context.account, context.at)?;
+    let is_complete = search.read_principal(principal)?;
+
+    search.finish().store(context)?;
+    if is_complete { Ok(()) } else { advance(context, Sweep::Targets(None)) }
+}
+
 fn has_rules(rows: &dyn Read, account: AccountId) -> bool {
     tables::CLIENT_ACCESS.count(rows, account, &[], 1) > 0
 }

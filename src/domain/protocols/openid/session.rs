@@ -28,7 +28,7 @@ use crate::rows::tables;
 use crate::session::{self, Grant, Method, NewRefresh, Session, Succession, TokenProfile};
 use crate::{
     AccountId, Context, Label, Lifetime, Principal, Read, Rejection, Reply, SessionId, Timestamp, account,
-    level, status_list,
+    level, organization, status_list,
 };
 
 /// The data of an application's session in addition to [`session::Session`].
@@ -301,7 +301,7 @@ fn check_client(
 fn check_access(
     context: &Context<'_>,
     who: Principal,
-    own: &ClientSession,
+    (id, own): (SessionId, &ClientSession),
     proven_in: SessionId,
     addresses: Addresses,
 ) -> Result<SessionTerms, Rejection> {
@@ -312,6 +312,8 @@ fn check_access(
         assurance: Assurance::of(&factors(context.rows, context.account, proven_in)?),
         addresses,
         authenticated: Authenticated::At(own.authenticated_at),
+        organization: organization::access::of_session(context.rows, context.account, id)?,
+        via: sessions::via(context.rows, context.account, proven_in)?.map(|via| via.provider),
         now: context.at,
     };
     if case.denial(context.rows, context.account)?.is_some() {
@@ -386,7 +388,8 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
     };
     check_consent(context.rows, context.account, browser.session.principal, client.as_ref(), &own)?;
     let addresses = policy_sessions::addresses_of_code(context, code)?;
-    let session_terms = check_access(context, browser.session.principal, &own, code.browser, addresses)?;
+    let session_terms =
+        check_access(context, browser.session.principal, (code.session, &own), code.browser, addresses)?;
     let not_after = if own.is_offline() {
         Timestamp(u64::MAX)
     } else {
@@ -418,6 +421,7 @@ pub(crate) fn redeem(context: &mut Context<'_>, code: &Redemption) -> Result<Rep
                 Terms { factors, via: opening.method.via(), resources, claims: SignInClaims::default() };
             logout::track(context, &key, code.lifetime, own.is_offline(), Some(terms))?;
             policy_sessions::note_target(context, &key, addresses, own.authenticated_at)?;
+            organization::sessions::note_target(context, &key, code.session)?;
         }
     }
     let way = way_of(context.rows, context.account, code)?;
@@ -476,8 +480,16 @@ pub(super) fn open_program_as(
         Some(subject) => policy_sessions::terms_of(context.rows, context.account, subject)?.addresses,
         None => policy_sessions::addresses_of_service(context),
     };
-    let terms =
-        check_access(context, principal, &own, program.subject.unwrap_or(program.session), addresses)?;
+    if let Some(subject) = program.subject {
+        organization::sessions::hand_down(context, subject, program.session)?;
+    }
+    let terms = check_access(
+        context,
+        principal,
+        (program.session, &own),
+        program.subject.unwrap_or(program.session),
+        addresses,
+    )?;
 
     policy_sessions::store(context, program.session, &terms)?;
     put(context, program.session, &own)?;

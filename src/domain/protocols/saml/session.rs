@@ -165,7 +165,7 @@ pub(super) fn open(context: &mut Context<'_>, sign_in: &SignIn) -> Result<Reply,
     let parent =
         session::find(context.rows, context.account, *browser)?.ok_or(Rejection::BadCredentials)?.value;
     let parent = Session { expires_at: limits::expiry_of(context.rows, context.account, &parent)?, ..parent };
-    let is_repeated = may_repeat(context, &parent, (client, saml.name_id))?;
+    let is_repeated = may_repeat(context, (&parent, index.session), (client, saml.name_id))?;
     let remaining = Lifetime(parent.expires_at.0.saturating_sub(context.at.0));
     let redemption = Redemption {
         session: index.session,
@@ -205,11 +205,15 @@ pub(super) fn confirm_logout(context: &mut Context<'_>, index: SessionIndex) -> 
 /// Whether the browser has a session at the client that another assertion can name: it is live, and its `NameID` is still right.
 fn may_repeat(
     context: &Context<'_>,
-    browser: &Session,
+    (browser, new): (&Session, SessionId),
     (client, format): (&ClientId, NameIdFormat),
 ) -> Result<bool, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     let Some((own, session)) = newest(rows, account, browser.id)?.remove(client) else { return Ok(false) };
+    let organization_of = |id| crate::organization::access::of_session(rows, account, id);
+    if organization_of(session.id)? != organization_of(new)? {
+        return Ok(false);
+    }
     // Authenticating again extends the browser's session.
     if own.is_signed_out || session.expires_at < browser.expires_at {
         return Ok(false);

@@ -9,6 +9,7 @@
 
 use super::{AuthorSet, non_operators};
 use crate::authority::Caller;
+use crate::federation::{Provider, provider};
 use crate::guard::{Change, Diff};
 use crate::openid::api_access;
 use crate::openid::client::ClientId;
@@ -31,8 +32,14 @@ pub(crate) fn find_change(diff: &Diff<'_>, caller: &Caller) -> Result<Option<Sou
         return Ok(None);
     }
 
-    let is_changed = has_written(&diff.of(&tables::PROVIDER)?)
-        || has_written(&diff.of(&tables::PROVIDER_OPTIONS)?)
+    // No session of an organization's provider administers anything. Options change only together with their provider.
+    let providers = diff.of(&tables::PROVIDER)?;
+    let is_of_organization =
+        |change: &Change<Provider>| change.after.as_ref().is_some_and(|one| one.id.organization().is_some());
+    let has_only_those = !providers.is_empty() && providers.iter().all(is_of_organization);
+
+    let is_changed = (!has_only_those
+        && (has_written(&providers) || has_written(&diff.of(&tables::PROVIDER_OPTIONS)?)))
         || has_written(&diff.of(&tables::DIRECTORY)?)
         || has_written(&diff.of(&tables::PASSWORD_SOURCE)?)
         || adds_directory_token(diff)?
@@ -117,7 +124,7 @@ fn links_another_user(diff: &Diff<'_>, caller: &Caller) -> Result<bool, Rejectio
 }
 
 fn has_source(rows: &dyn Read, account: AccountId) -> bool {
-    tables::PROVIDER.count(rows, account, &[], 1) > 0
+    !provider::list_revisions(rows, account).is_empty()
         || tables::DIRECTORY.count(rows, account, &[], 1) > 0
         || tables::PASSWORD_SOURCE.has(rows, account, &[])
 }

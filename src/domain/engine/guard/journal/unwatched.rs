@@ -11,7 +11,7 @@ use crate::{RawRow, Read};
 const INTENDED: &[(&str, &str)] = &[
     (
         "The earlier rules are applied to the current sessions, to find those that had lapsed already.",
-        "SESSION PRINCIPAL_SESSION CLIENT_SESSION LOGOUT_TARGET",
+        "SESSION PRINCIPAL_SESSION CLIENT_SESSION LOGOUT_TARGET SESSION_ORGANIZATION TARGET_ORGANIZATIONS",
     ),
     (
         "A user who has just expired counts as an earlier administrator, which only makes that guard stricter.",

@@ -79,9 +79,7 @@ pub(super) fn is_void(value: &[u8], level: u32) -> bool {
 
 /// And to purges.
 pub(super) fn is_purge(value: &[u8], level: u32) -> bool {
-    from_bytes::<purge::Task>(value).is_ok_and(|task| {
-        level >= REVOKED_MIGRATIONS || !matches!(task.purge, purge::Purge::MigratedPasswords(_))
-    })
+    from_bytes::<purge::Task>(value).is_ok_and(|task| task.purge.level() <= level)
 }
 
 /// And to the parts of reviews.

@@ -21,6 +21,8 @@ use crate::openid::keycloak::KeycloakFormat;
 use crate::openid::resource::ResourceOwner;
 use crate::openid::settings::OpenIdSettings;
 use crate::openid::{claimed, options};
+use crate::organization;
+use crate::organization::access::{ClientSettings, Mode};
 use crate::rows::tables;
 use crate::rows::void::Range;
 use crate::{GroupId, Label, Principal, Read, Rejection, RoleName, UserId, group, membership};
@@ -55,6 +57,7 @@ impl Impact {
         impact.add_clients(diff)?;
         impact.add_consents(diff)?;
         impact.add_providers(diff)?;
+        impact.add_organizations(diff)?;
 
         if !is_sweeping {
             impact.gains = Affected::default();
@@ -227,9 +230,33 @@ impl Impact {
         Ok(())
     }
 
+    fn add_organizations(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        for Change { key, before, after } in diff.of(&tables::CLIENT_ORGANIZATIONS)? {
+            let is_optional =
+                |settings: Option<ClientSettings>| settings.is_none_or(|one| one.mode != Mode::Required);
+            if is_kept_client(diff, &key) {
+                self.add_switch(is_optional(before), is_optional(after));
+            }
+        }
+
+        if diff.touches(&tables::GROUP_MEMBER) && organization::groups::are_used(diff.after, diff.account) {
+            for change in diff.of(&tables::GROUP_MEMBER)? {
+                let (id, member) = group::parse_member_key(&change.key)?;
+                if organization::groups::owner_of(diff.after, diff.account, id)? == Some(id) {
+                    self.side_of(&change).principals.push(member);
+                }
+            }
+        }
+        Ok(())
+    }
+
     fn add_providers(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
         for change in diff.of(&tables::PROVIDER)? {
             let (Some(before), Some(after)) = (change.before, change.after) else { continue };
+            // An organization reviews its own members, because a sweep would hold back all others.
+            if after.id.organization().is_some() {
+                continue;
+            }
             self.add_switch(before.trusts_mfa, after.trusts_mfa);
             self.losses.is_wide |= has_more_tenants(&before, &after);
             self.gains.is_wide |= has_more_tenants(&after, &before);
