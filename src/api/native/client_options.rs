@@ -19,6 +19,7 @@ use super::references::Names;
 use crate::domain::ldap::base_dn;
 use crate::domain::openid::client::{ClientId, ClientSetting};
 use crate::domain::openid::options::{ClientOption, Options};
+use crate::domain::organization::access::Mode;
 use crate::domain::{AccountId, Label, Lifetime, Rejection};
 use crate::http::Patch;
 use crate::http::problem::Problem;
@@ -132,6 +133,14 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     keeps_no_accounts: Option<bool>,
+    /// `optional` or `required`, if users sign in to an organization.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    organizations: Option<String>,
+    /// Whether a user without an organization may create one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    organization_sign_up: Option<bool>,
     /// Whether the client's URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -155,6 +164,7 @@ pub(super) struct OptionsView {
 impl OptionsView {
     pub(super) fn new(options: &Options) -> Self {
         let integration = &options.integration;
+        let mode = options.organizations.mode;
         Self {
             access: options.access.as_ref().map(AccessBody::new),
             shared_groups: options.shared_groups.as_ref().map(SharedGroupsBody::new),
@@ -169,6 +179,8 @@ impl OptionsView {
             withhold_scopes: options.withholds_scopes.then_some(true),
             revoke_on_lost_claims: options.revokes_on_lost_claims.then_some(true),
             keeps_no_accounts: options.keeps_no_accounts.then_some(true),
+            organizations: (mode != Mode::Off).then(|| mode.name().to_owned()),
+            organization_sign_up: options.organizations.allows_sign_up.then_some(true),
             allow_http: integration.allows_http.then_some(true),
             recipe: integration.recipe.as_ref().map(ToString::to_string),
             contact_url: options.contact_url.as_ref().map(ToString::to_string),

@@ -10,18 +10,21 @@ use warp::reply::Response;
 
 use super::authorize::signed_in_as;
 use super::pages::Frame;
+use super::providers::of_organization;
 use super::texts::fill;
 use super::visit::Visit;
 use super::{redirect, with_query};
 use crate::Answer;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::Browser;
+use crate::domain::GroupId;
 use crate::domain::access_policy::{Authenticated, Unmet};
 use crate::domain::openid::access::{self, Denial};
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::options;
 use crate::domain::openid::session::CODE_LIFETIME;
+use crate::domain::organization::access::Obstacle as OfOrganization;
 use crate::domain::sign_in::{Kind, allows};
 use crate::domain::{Label, Principal, access_request};
 use crate::http::problem::Problem;
@@ -38,6 +41,7 @@ pub(super) struct Admission<'a> {
     pub(super) has_signed_in: bool,
     /// Where the application will be used: at the browser's address, or at a device's.
     pub(super) used_from: Option<IpAddr>,
+    pub(super) organization: Option<GroupId>,
 }
 
 /// Why a browser may not continue.
@@ -51,6 +55,14 @@ pub(super) enum Obstacle {
     WeakSession(Assurance),
     /// The user has no factor of this level.
     NoFactor(Assurance),
+    /// The session comes from an organization's provider, and the request is not for that organization.
+    Confined,
+    /// The user is no member of the requested organization, or there is no such organization.
+    NotMember,
+    /// The application requires an organization, and the user has none.
+    NoOrganization,
+    /// The user must sign in at the provider of the organization.
+    NeedsSso,
 }
 
 #[derive(Template)]
@@ -98,7 +110,10 @@ impl Admission<'_> {
         obstacle: Obstacle,
         sign_in: &str,
     ) -> Answer {
-        if matches!(obstacle, Obstacle::WeakSession(_)) && !self.has_signed_in {
+        if let (Obstacle::NeedsSso, Some(organization)) = (obstacle, self.organization) {
+            return of_organization::lead_to_sso(visit, organization, sign_in);
+        }
+        if matches!(obstacle, Obstacle::WeakSession(_) | Obstacle::Confined) && !self.has_signed_in {
             return redirect(sign_in);
         }
         self.page(visit, browser, obstacle, sign_in)
@@ -114,7 +129,7 @@ impl Admission<'_> {
             assurance: browser.assurance,
             addresses: [self.used_from, visit.call.address()],
             authenticated: Authenticated::At(browser.authenticated_at),
-            organization: None,
+            organization: self.organization,
             via: browser.session.method.via().map(|via| via.provider),
             now: app.now(&visit.view),
         };
@@ -130,10 +145,19 @@ impl Admission<'_> {
                 Some(Obstacle::WeakSession(level))
             }
             Some(Unmet::Assurance(level)) => Some(Obstacle::NoFactor(level)),
+            Some(Unmet::Deny) if let Some(Denial::Organization(_, cause)) = &denial => Some(match cause {
+                OfOrganization::Confined => Obstacle::Confined,
+                OfOrganization::Missing => Obstacle::NoOrganization,
+                OfOrganization::NeedsSso => Obstacle::NeedsSso,
+                OfOrganization::NotMember | OfOrganization::Assurance(_) => Obstacle::NotMember,
+            }),
             Some(Unmet::Deny) if matches!(denial, Some(Denial::Policy(..))) => Some(Obstacle::DeniedByPolicy),
             Some(Unmet::Deny) => Some(Obstacle::NotAdmitted),
         };
-        if !matches!(obstacle, Some(Obstacle::OldSession | Obstacle::WeakSession(_))) {
+        if !matches!(
+            obstacle,
+            Some(Obstacle::OldSession | Obstacle::WeakSession(_) | Obstacle::Confined | Obstacle::NeedsSso)
+        ) {
             let origin = visit.call.origin();
             app.record_decision(
                 &visit.view,
@@ -184,7 +208,11 @@ impl Admission<'_> {
 
         let (title, text, remedy) = match obstacle {
             Obstacle::DeniedByPolicy => (t.no_access, Some(by_policy.as_str()), None),
-            Obstacle::OldSession => (t.sign_in, Some(t.sign_in_anew), Some((sign_in.to_owned(), t.sign_in))),
+            Obstacle::NotMember => (t.no_organization_access, Some(t.ask_for_invitation), None),
+            Obstacle::NoOrganization => (t.no_access, Some(t.ask_for_invitation), None),
+            Obstacle::OldSession | Obstacle::Confined | Obstacle::NeedsSso => {
+                (t.sign_in, Some(t.sign_in_anew), Some((sign_in.to_owned(), t.sign_in)))
+            }
             Obstacle::NotAdmitted => match self.find_request_url(visit, browser)? {
                 Some(url) => (t.no_access, None, Some((url, t.requests.request_access))),
                 None => (t.no_access, Some(t.no_access_hint), None),

@@ -5,6 +5,7 @@ use warp::http::StatusCode;
 use warp::reply::Response;
 
 use super::admission::{Admission, Obstacle};
+use super::organizations;
 use super::pages::Consent;
 use super::realm::authorization::{mark, read_request, wants_registration};
 use super::sign_in::{Refusal, in_time, refusal};
@@ -17,6 +18,7 @@ use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
 use crate::app::openid::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused, SCOPES};
 use crate::call::Call;
+use crate::domain::GroupId;
 use crate::domain::access_policy::{Authenticated, Circumstances, Verdict};
 use crate::domain::audit::Observation;
 use crate::domain::openid::access;
@@ -210,9 +212,11 @@ pub(super) fn continue_authorization(
     client: &KnownClient,
 ) -> Answer {
     let step = next(visit, &authorization, client)?;
-    if let Some(denied) = check_access(visit, &authorization, client, step)? {
-        return Ok(denied);
-    }
+    let organization = match check_access(visit, &authorization, client, step)? {
+        Ok(organization) => organization,
+        Err(page) => return Ok(page),
+    };
+
     match step {
         (Next::Answer, Some(browser)) if authorization.to.saml().is_some() => {
             settle(&mut authorization, browser);
@@ -226,7 +230,7 @@ pub(super) fn continue_authorization(
                 visit.account,
                 client,
                 authorization,
-                browser,
+                (browser, organization),
                 address,
             )? {
                 Ok(code) => visit.tell(&to, client.row.name.as_str(), &[("code", &code)]),
@@ -250,27 +254,33 @@ pub(super) fn continue_authorization(
     }
 }
 
-/// The browser's session if the application can get its response now; otherwise the response for the browser.
+/// The browser's session and the organization if the application can get its response now; otherwise the response for the browser.
 pub(super) fn ready<'v>(
     visit: &'v Visit<'_>,
     authorization: &AuthorizationRequest,
     client: &KnownClient,
-) -> Result<Result<&'v Browser, Response>, Problem> {
+) -> Result<Result<(&'v Browser, Option<GroupId>), Response>, Problem> {
     let step @ (Next::Answer, Some(browser)) = next(visit, authorization, client)? else {
         return continue_authorization(visit, authorization.clone(), client).map(Err);
     };
-    Ok(check_access(visit, authorization, client, step)?.map_or(Ok(browser), Err))
+    Ok(check_access(visit, authorization, client, step)?.map(|organization| (browser, organization)))
 }
 
-/// The response for a user whose session satisfies the request, but not the access rules or policies.
+/// The organization of the sign-in; or the response for a user whose session satisfies the request, but who has yet to choose an
+/// organization, or does not pass the access rules or policies.
 fn check_access(
     visit: &Visit<'_>,
     authorization: &AuthorizationRequest,
     client: &KnownClient,
     (step, browser): (Next, Option<&Browser>),
-) -> Result<Option<Response>, Problem> {
+) -> Result<Result<Option<GroupId>, Response>, Problem> {
     let needs_sign_in = matches!(step, Next::SignIn | Next::Refuse("login_required"));
-    let Some(browser) = browser.filter(|_| !needs_sign_in) else { return Ok(None) };
+    let Some(browser) = browser.filter(|_| !needs_sign_in) else { return Ok(Ok(None)) };
+    let organization = match organizations::select(visit, authorization, &client.row.id, browser)? {
+        Ok(organization) => organization,
+        Err(page) => return Ok(Err(page)),
+    };
+
     let admission = Admission {
         client: &client.row.id,
         name: client.row.name.as_str(),
@@ -278,24 +288,45 @@ fn check_access(
         required: authorization.to.required_assurance(),
         has_signed_in: authorization.browser.is_some(),
         used_from: visit.call.address(),
+        organization,
     };
-    let Some(obstacle) = admission.obstacle(visit, browser)? else { return Ok(None) };
-    if !authorization.is_silent {
-        if obstacle == Obstacle::OldSession && !admission.has_signed_in {
-            return go_to_sign_in(visit, authorization.clone(), client).map(Some);
-        }
-        let sealed = sealed_for_sign_in(visit, authorization.clone(), client)?;
-        return admission
-            .respond(visit, browser, obstacle, &visit.at("sign-in", &[("r", &sealed)]))
-            .map(Some);
+    let Some(obstacle) = admission.obstacle(visit, browser)? else { return Ok(Ok(organization)) };
+    if authorization.is_silent {
+        return visit.tell_unasked(&authorization.to, explain_silently(obstacle)).map(Err);
     }
 
-    let error = match obstacle {
+    let mut authorization = authorization.clone();
+    if obstacle == Obstacle::OldSession && !admission.has_signed_in {
+        return go_to_sign_in(visit, authorization, client).map(Err);
+    }
+    if let (Obstacle::WeakSession(level), Some(_)) = (obstacle, organization) {
+        authorization.acr = authorization.acr.max(Some(level));
+    }
+    if obstacle == Obstacle::NeedsSso {
+        // Otherwise the provider would be told to ignore the session that the user has there.
+        authorization.browser = None;
+    }
+
+    let sealed = sealed_for_sign_in(visit, authorization, client)?;
+    admission.respond(visit, browser, obstacle, &visit.at("sign-in", &[("r", &sealed)])).map(Err)
+}
+
+/// The error for a request with `prompt=none`.
+const fn explain_silently(obstacle: Obstacle) -> OAuthError {
+    match obstacle {
+        Obstacle::NeedsSso => OAuthError(
+            "login_required",
+            "The organization requires SSO: repeat the request without `prompt=none`.",
+        ),
+        Obstacle::NotMember => OAuthError("access_denied", "The user is not a member of this organization."),
+        Obstacle::NoOrganization => {
+            OAuthError("access_denied", "The user is not a member of any organization.")
+        }
         Obstacle::WeakSession(_) => OAuthError(
             "login_required",
             "The user must sign in with a stronger factor: repeat the request without `prompt=none`.",
         ),
-        Obstacle::OldSession => OAuthError(
+        Obstacle::OldSession | Obstacle::Confined => OAuthError(
             "login_required",
             "The user must sign in again: repeat the request without `prompt=none`.",
         ),
@@ -308,15 +339,20 @@ fn check_access(
         }
         Obstacle::NotAdmitted => OAuthError("access_denied", "An access rule denies this user."),
         Obstacle::DeniedByPolicy => OAuthError("access_denied", "An access policy denies this sign-in."),
-    };
-    visit.tell_unasked(&authorization.to, error).map(Some)
+    }
 }
 
-fn go_to_sign_in(visit: &Visit<'_>, authorization: AuthorizationRequest, client: &KnownClient) -> Answer {
-    let page = if wants_registration(visit.call) {
+fn go_to_sign_in(visit: &Visit<'_>, mut authorization: AuthorizationRequest, client: &KnownClient) -> Answer {
+    let requested = authorization.organization.find_requested(&visit.view, visit.account)?;
+    let required =
+        requested.map(|organization| organization.require).filter(|level| *level > Assurance::Password);
+    authorization.acr = authorization.acr.max(required);
+
+    let is_sign_up = authorization.organization.is_sign_up && authorization.wants_sign_in;
+    let page = if is_sign_up || wants_registration(visit.call) {
         "registration".to_owned()
     } else {
-        providers::first_page(visit, &authorization)?
+        providers::first_page(visit, &authorization, &client.row.id)?
     };
     visit.go_to(&page, &[("r", &sealed_for_sign_in(visit, authorization, client)?)])
 }
@@ -456,7 +492,7 @@ pub(super) fn open(
 fn ask_consent(visit: &Visit<'_>, mut authorization: AuthorizationRequest, client: &KnownClient) -> Answer {
     // A user who has consented meanwhile and comes back sees the page again: the application already has its response.
     if let step @ (Next::Consent | Next::Answer, Some(browser)) = next(visit, &authorization, client)? {
-        if let Some(denied) = check_access(visit, &authorization, client, step)? {
+        if let Err(denied) = check_access(visit, &authorization, client, step)? {
             return Ok(denied);
         }
         settle(&mut authorization, browser);

@@ -9,6 +9,7 @@ use warp::reply::Response;
 
 use super::admission::Admission;
 use super::authorize::signed_in_as;
+use super::organizations::choice::Question;
 use super::pages::{Consent, Device};
 use super::pending::PendingRequest;
 use super::sign_in::{Refusal, in_time, refusal};
@@ -18,8 +19,10 @@ use super::{redirect, rights, root};
 use crate::app::Failure;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::device::shown_code;
+use crate::app::openid::organization::{OrganizationRequest, Selection};
 use crate::call::Call;
 use crate::domain::openid::device::{DeviceAnswer, DeviceRequest, is_recent_sign_in};
+use crate::domain::{GroupId, organization};
 use crate::domain::{Rejection, SecretHash};
 use crate::http::problem::Problem;
 use crate::{Answer, Api};
@@ -30,6 +33,10 @@ struct Form {
     answer: Option<String>,
     /// Identifies the user and the code that the question was about.
     question: Option<String>,
+    /// The ID of the organization that the user has chosen.
+    organization: Option<String>,
+    /// The same from the page that has named it in its question.
+    chosen_organization: Option<String>,
     ui_locales: Option<String>,
     /// `login` asks for a new sign-in with MFA, also in a remembered browser: the device needs step-up. `recent` asks for
     /// a sign-in unless there just was one, so that the user of a device for the API types the code only once.
@@ -89,26 +96,56 @@ async fn ask(visit: &Visit<'_>, browser: &Browser, typed: &str) -> Answer {
     let none = || code_page(visit, StatusCode::UNPROCESSABLE_ENTITY, typed, Some(visit.texts.no_device));
     let Some((device, hash)) = found else { return none() };
     match device.answer {
-        DeviceAnswer::Awaited if device.is_for_api(&visit.view, visit.account)? => {
+        DeviceAnswer::Awaited | DeviceAnswer::AwaitedFor { .. }
+            if device.is_for_api(&visit.view, visit.account)? =>
+        {
             if has_just_signed_in(visit, browser) {
                 code_page(visit, StatusCode::OK, "", None)
             } else {
                 sign_in_again(visit)
             }
         }
-        DeviceAnswer::Awaited => ask_if_admitted(visit, browser, typed, (&device, &hash)),
-        DeviceAnswer::Allowed { browser: id } if id == browser.session.id => decided_page(visit, true),
-        DeviceAnswer::Allowed { .. } | DeviceAnswer::Refused => none(),
+        DeviceAnswer::Awaited | DeviceAnswer::AwaitedFor { .. } => {
+            ask_if_admitted(visit, browser, typed, (&device, &hash), None)
+        }
+        _ if device.answer.allowed_by() == Some(browser.session.id) => decided_page(visit, true),
+        DeviceAnswer::Allowed { .. } | DeviceAnswer::AllowedIn { .. } | DeviceAnswer::Refused => none(),
     }
 }
 
-/// The page for a user whom the access rules deny. The device keeps waiting, because another user may still allow it.
+/// The organization of the device's session; or the page for a user who must choose one, or whom the access rules deny. The
+/// device keeps waiting, because another user may still allow it.
 fn check_access(
     visit: &Visit<'_>,
     browser: &Browser,
     typed: &str,
     device: &DeviceRequest,
-) -> Result<Option<Response>, Problem> {
+    chosen: Option<GroupId>,
+) -> Result<Result<Option<GroupId>, Response>, Problem> {
+    let request = OrganizationRequest {
+        requested: if let DeviceAnswer::AwaitedFor { organization } = &device.answer {
+            Some(organization.clone())
+        } else {
+            None
+        },
+        chosen: chosen.map(|id| (browser.session.principal, id)),
+        is_sign_up: false,
+    };
+    let organization = match request.select(&visit.view, visit.account, &device.client, browser)? {
+        Selection::Decided(organization) => organization,
+        Selection::Create => None,
+        Selection::Choose(organizations) => {
+            let question = Question {
+                application: device.client_name.as_str(),
+                organizations: &organizations,
+                action: "device",
+                hidden: &[("user_code", typed.to_owned())],
+                other_account: visit.at("sign-in", &[("page", "device"), ("user_code", typed)]),
+            };
+            return question.ask(visit, browser).map(Err);
+        }
+    };
+
     let admission = Admission {
         client: &device.client,
         name: device.client_name.as_str(),
@@ -118,9 +155,10 @@ fn check_access(
         has_signed_in: true,
         // The address from which the device polls is judged again.
         used_from: device.address.as_ref().and_then(|address| address.as_str().parse().ok()),
+        organization,
     };
-    admission
-        .check(visit, browser, || Ok(PendingRequest::device_step_up(Some(typed)).through(visit, "sign-in")))
+    let sign_in = || Ok(PendingRequest::device_step_up(Some(typed)).through(visit, "sign-in"));
+    Ok(admission.check(visit, browser, sign_in)?.map_or(Ok(organization), Err))
 }
 
 fn ask_if_admitted(
@@ -128,10 +166,11 @@ fn ask_if_admitted(
     browser: &Browser,
     typed: &str,
     device: (&DeviceRequest, &SecretHash),
+    chosen: Option<GroupId>,
 ) -> Answer {
-    match check_access(visit, browser, typed, device.0)? {
-        Some(denied) => Ok(denied),
-        None => question_page(visit, browser, typed, device, None),
+    match check_access(visit, browser, typed, device.0, chosen)? {
+        Ok(organization) => question_page(visit, browser, typed, device, organization, None),
+        Err(page) => Ok(page),
     }
 }
 
@@ -149,6 +188,7 @@ fn question_page(
     browser: &Browser,
     typed: &str,
     (device, hash): (&DeviceRequest, &SecretHash),
+    organization: Option<GroupId>,
     refusal: Option<&Refusal>,
 ) -> Answer {
     let (app, t) = (&visit.api.app, visit.texts);
@@ -160,15 +200,21 @@ fn question_page(
         warnings.push(t.allow_unknown);
     }
     let question = app.seal_question(visit.account, &browser.session, hash)?;
+    let mut hidden = vec![("user_code", typed.to_owned()), ("question", question)];
+    hidden.extend(organization.map(|id| ("chosen_organization", id.to_string())));
+    let found =
+        organization.map(|id| organization::find(&visit.view, visit.account, id)).transpose()?.flatten();
+    let about = found.map(|row| fill(t.continue_to, &[("app", row.value.name.as_str())]));
+
     let page = Consent {
         frame: visit.frame(Some(("device", &[("user_code", typed.to_owned())])))?,
         title: fill(t.device_allow, &[("app", device.client_name.as_str())]),
         code: Some(&shown_code(typed)),
-        about: &[],
+        about: about.as_slice(),
         warnings: &warnings,
         rights: &rights::of(t, &visit.view, visit.account, &device.client, &device.scopes, &device.resources),
         action: "device",
-        hidden: &[("user_code", typed.to_owned()), ("question", question)],
+        hidden: &hidden,
         error: refusal.map(|refusal| refusal.text.as_str()),
         signed_in_as: signed_in_as(visit, browser)?,
         other_account: visit.at("sign-in", &[("page", "device"), ("user_code", typed)]),
@@ -179,7 +225,9 @@ fn question_page(
 /// Accepts the typed code, or the answer for the device.
 pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
-    let (Form { user_code, answer, question, ui_locales, .. }, _) = call.form_with_resources()?;
+    let (Form { user_code, answer, question, organization, chosen_organization, ui_locales, .. }, _) =
+        call.form_with_resources()?;
+    let chosen: Option<GroupId> = chosen_organization.or(organization).and_then(|id| id.parse().ok());
     visit.speak(ui_locales.as_deref());
     if visit.is_foreign {
         return code_page(&visit, visit.status(), "", None);
@@ -192,10 +240,11 @@ pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
     let found = api.app.device_with_code(&visit.view, visit.account, &typed, &request).await;
     let Ok(Some((device, hash))) = found else { return again() };
     let Some(answer) = answer else {
-        return if device.answer != DeviceAnswer::Awaited || !device.is_for_api(&visit.view, visit.account)? {
+        let is_for_api = device.is_for_api(&visit.view, visit.account)?;
+        return if !device.answer.is_awaited() || (!is_for_api && chosen.is_none()) {
             again()
-        } else if has_just_signed_in(&visit, browser) {
-            ask_if_admitted(&visit, browser, &typed, (&device, &hash))
+        } else if !is_for_api || has_just_signed_in(&visit, browser) {
+            ask_if_admitted(&visit, browser, &typed, (&device, &hash), chosen)
         } else {
             sign_in_again(&visit)
         };
@@ -206,26 +255,36 @@ pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
         return again();
     }
     match device.answer {
-        DeviceAnswer::Awaited => {}
+        DeviceAnswer::Awaited | DeviceAnswer::AwaitedFor { .. } => {}
         // The form was sent twice.
-        DeviceAnswer::Allowed { browser: id } if id == browser.session.id => {
+        _ if device.answer.allowed_by() == Some(browser.session.id) => {
             return decided_page(&visit, true);
         }
         DeviceAnswer::Refused => return decided_page(&visit, false),
-        DeviceAnswer::Allowed { .. } => return again(),
+        DeviceAnswer::Allowed { .. } | DeviceAnswer::AllowedIn { .. } => return again(),
     }
     let (asked, is_allowed) = ((&device, hash), answer == "allow");
-    if is_allowed && let Some(denied) = check_access(&visit, browser, &typed, &device)? {
-        return Ok(denied);
-    }
-    let deciding = api.app.decide_device(visit.account, &browser.session, asked, is_allowed, &request);
+    let checked = if is_allowed { check_access(&visit, browser, &typed, &device, chosen)? } else { Ok(None) };
+    let organization = match checked {
+        Ok(organization) => organization,
+        Err(page) => return Ok(page),
+    };
+    let deciding =
+        api.app.decide_device(visit.account, &browser.session, asked, (is_allowed, organization), &request);
     match in_time(&visit, deciding).await {
         Ok(()) => decided_page(&visit, is_allowed),
         Err(Failure::Rejected(Rejection::NotFound(_))) => again(),
         Err(Failure::Rejected(Rejection::ProofTooOld)) => sign_in_again(&visit),
         Err(failure) => {
             let refusal = refusal(&visit, &failure).ok_or(failure)?;
-            refusal.shown_on(question_page(&visit, browser, &typed, (&device, &hash), Some(&refusal)))
+            refusal.shown_on(question_page(
+                &visit,
+                browser,
+                &typed,
+                (&device, &hash),
+                organization,
+                Some(&refusal),
+            ))
         }
     }
 }

@@ -18,6 +18,7 @@ use crate::app::{Caller, Failure, Request};
 use crate::call::Call;
 use crate::domain::directory::ldap;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
+use crate::domain::organization::members;
 use crate::domain::sms::PhoneNumber;
 use crate::domain::user::{self, User};
 use crate::domain::{Action, DeviceId, FactorId, Label, Principal, Rejection, Timestamp, UserId};
@@ -131,6 +132,12 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
     visit.speak(ui_locales.as_deref());
     super::way_back::recall(&mut visit)?;
     let Some(browser) = visit.browser.as_ref() else { return back(&visit) };
+    if let (Some(organization), Principal::User(user)) = (browser.confinement, browser.session.principal)
+        && members::has_anything_outside(&visit.view, visit.account, organization, user)?
+    {
+        // Her factors also protect what that organization's provider must not open.
+        return visit.go_to("sign-in", &[("page", "factors"), ("ui_locales", visit.texts.tag)]);
+    }
     if visit.is_foreign {
         let (t, on) = (visit.texts, visit.at("factors", &[]));
         return visit.message_page(

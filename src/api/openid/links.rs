@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use warp::http::StatusCode;
 
+use super::organizations::invitation::{self as joining, Invited};
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewPassword, Question, with_script};
 use super::pending::{OwnPage, PendingRequest};
@@ -45,6 +46,8 @@ enum Step {
     Address,
     Undo,
     Invitation,
+    /// An existing user accepts the invitation of an organization.
+    Join,
     /// Sends another link in place of one that has expired.
     Again,
 }
@@ -64,7 +67,10 @@ fn begin(visit: &mut Visit<'_>, form: &Form) -> Result<PendingRequest, Problem> 
         visit.api.app.link_language(&visit.view, visit.account, token)?.or(visit.language.take());
     visit.speak(form.ui_locales.as_deref());
     visit.is_local = form.local.is_some();
-    let application = Application::find(visit, form.client_id.as_deref(), form.site.as_deref())?;
+    let application = match Application::find(visit, form.client_id.as_deref(), form.site.as_deref())? {
+        None => joining::find_product(visit, token)?,
+        named => named,
+    };
     way_back::continued(visit, application)
 }
 
@@ -86,7 +92,10 @@ async fn link_page(visit: &Visit<'_>, pending: &PendingRequest, token: &str) -> 
             ask(visit, token, "undo", &title, t.restore_hint, &title)
         }
         Some(OpenLink::Invitation { email, .. }) => invitation_page(visit, pending, token, &email),
-        Some(OpenLink::AddressTaken) => address_taken_page(visit, pending),
+        Some(OpenLink::AddressTaken) => match Invited::find(visit, token)? {
+            Some(invited) => invited.page(visit, pending, token),
+            None => address_taken_page(visit, pending),
+        },
         None => expired_link_page(visit, pending, token),
     }
 }
@@ -166,7 +175,7 @@ pub(super) fn brought_back(visit: &Visit<'_>, token: &str, step: &str) -> Vec<(&
     [("t", token.to_owned()), ("step", step.to_owned())].into_iter().chain(application).collect()
 }
 
-fn ask(visit: &Visit<'_>, token: &str, step: &str, title: &str, text: &str, yes: &str) -> Answer {
+pub(super) fn ask(visit: &Visit<'_>, token: &str, step: &str, title: &str, text: &str, yes: &str) -> Answer {
     let hidden = brought_back(visit, token, step);
     let page = Question {
         frame: visit.frame(Some(("link", &hidden)))?,
@@ -225,6 +234,7 @@ pub(super) async fn use_link(api: &Api, call: &Call, account: &str) -> Answer {
         visit.request_once()?.keyed(visit.account.as_str(), "", &token, call.route, said).attempt(0);
     match step {
         Step::Invitation => accept(visit, pending, &token, &request).await,
+        Step::Join => joining::accept(&visit, &pending, &token, &request).await,
         Step::Password => {
             set_password(visit, pending, &token, &login.unwrap_or_default(), new, &request).await
         }

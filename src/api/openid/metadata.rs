@@ -144,7 +144,8 @@ fn metadata(
         "scopes_supported": SCOPES,
         "claims_supported": [
             "sub", "iss", "aud", "exp", "iat", "auth_time", "nonce", "amr", "acr", "sid", "name", "given_name", "family_name",
-            "preferred_username", "locale", "updated_at", "email", "email_verified", "roles", "groups"
+            "preferred_username", "locale", "updated_at", "email", "email_verified", "roles", "groups",
+            "org_id", "org_name", "org_roles"
         ],
         "acr_values_supported": Assurance::ALL.map(Assurance::name),
         "prompt_values_supported": PROMPTS,

@@ -19,6 +19,7 @@ mod links;
 mod logout;
 mod mail_sign_in;
 mod metadata;
+mod organizations;
 mod origins;
 mod own_pages;
 pub mod pages;
@@ -119,6 +120,10 @@ pub fn routes() -> Vec<Route> {
         route!(POST "/oidc/{account}/registration", open => registration::register, account),
         route!(GET "/oidc/{account}/consent", open => authorize::show_consent, account),
         route!(POST "/oidc/{account}/consent", open => authorize::consent, account),
+        route!(GET "/oidc/{account}/organization", open => organizations::choice::show, account),
+        route!(POST "/oidc/{account}/organization", open => organizations::choice::choose, account),
+        route!(GET "/oidc/{account}/new-organization", open => organizations::sign_up::show, account),
+        route!(POST "/oidc/{account}/new-organization", open => organizations::sign_up::create, account),
         route!(GET "/oidc/{account}/password", open => own_pages::show_password, account),
         route!(POST "/oidc/{account}/password", open => own_pages::change_password, account),
         route!(GET "/oidc/{account}/apps", open => own_pages::apps, account),

@@ -331,7 +331,9 @@ pub(super) async fn apps(api: &Api, call: &Call, account: &str) -> Answer {
 }
 
 fn apps_page(visit: &Visit<'_>) -> Answer {
-    let Some(browser) = &visit.browser else { return visit.go_to("sign-in", &[("page", "apps")]) };
+    let Some(browser) = visit.unconfined_browser() else {
+        return visit.go_to("sign-in", &[("page", "apps")]);
+    };
     let page = Apps {
         frame: visit.frame(Some(("apps", &[])))?,
         list: &connected(visit, browser.session.principal)?,
@@ -367,7 +369,9 @@ pub(super) async fn disconnect(api: &Api, call: &Call, account: &str) -> Answer 
         visit.speak(ui_locales.as_deref());
         return apps_page(&visit);
     }
-    if let (Some(browser), Some(Ok(client))) = (&visit.browser, client.as_deref().map(ClientId::parse)) {
+    if let (Some(browser), Some(Ok(client))) =
+        (visit.unconfined_browser(), client.as_deref().map(ClientId::parse))
+    {
         let request = call.request_once();
         api.app.disconnect(visit.account, &browser.session, client, &request).await?;
     }

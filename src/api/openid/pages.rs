@@ -316,7 +316,7 @@ impl OneField<'_> {
 #[template(path = "new_user.html", config = "openid/pages/askama.toml")]
 pub(super) struct NewUser<'p> {
     pub(super) frame: Frame,
-    /// The domains whose addresses may register, as a sentence.
+    /// The domains whose addresses may register, as a sentence; or the organization that invites.
     pub(super) domains: String,
     pub(super) action: &'static str,
     pub(super) hidden: &'p [(&'static str, String)],

@@ -30,7 +30,7 @@ pub(super) enum PendingRequest {
     Own {
         page: OwnPage,
         user_code: Option<String>,
-        /// The page of the console that the user came from.
+        /// The page of the console that the user came from, or the query of an invitation's link.
         to: Option<String>,
     },
 }
@@ -58,6 +58,10 @@ pub(super) enum OwnPage {
     ConsolePasskey,
     /// `/me`, for flows that name no other end.
     Me,
+    /// An organization's invitation, which the user then accepts.
+    Invitation,
+    /// The console, after a visit to an organization's provider that signs nobody in.
+    ProviderTest,
 }
 
 impl OwnPage {
@@ -71,12 +75,14 @@ impl OwnPage {
             Self::ConsoleStepUp => "console_step_up",
             Self::ConsolePasskey => "console_passkey",
             Self::Me => "me",
+            Self::Invitation => "invitation",
+            Self::ProviderTest => "provider_test",
         }
     }
 }
 
 /// The end of the page that a sign-in in another tab leads to. The user then sends the form of the first tab again.
-const SENT_AGAIN: &str = "/signed-in";
+pub(super) const SENT_AGAIN: &str = "/signed-in";
 /// The end of the address of a file that needs a second factor.
 const EXPORT: &str = "/export";
 
@@ -211,8 +217,13 @@ impl PendingRequest {
             }
             Self::Return(application) => Ok(application.url.unwrap_or_else(|| visit.me())),
             Self::Own { page: OwnPage::Me, .. } => start_page(visit),
+            Self::Own { page: OwnPage::Invitation, to, .. } => {
+                let query = to.filter(|to| to.bytes().all(|byte| byte.is_ascii_graphic()));
+                Ok(format!("{}?{}", visit.at("link", &[]), query.unwrap_or_default()))
+            }
             Self::Own {
-                page: OwnPage::Console | OwnPage::ConsoleStepUp | OwnPage::ConsolePasskey,
+                page:
+                    OwnPage::Console | OwnPage::ConsoleStepUp | OwnPage::ConsolePasskey | OwnPage::ProviderTest,
                 to,
                 ..
             } => {
@@ -242,6 +253,9 @@ pub(super) fn query_field(visit: &Visit<'_>) -> Result<&'static str, Problem> {
 
 /// The URL of My apps, or that of the profile for a user without tiles.
 fn start_page(visit: &Visit<'_>) -> Result<String, Problem> {
+    if visit.confinement().is_some() {
+        return Ok(format!("{}/organizations", visit.me()));
+    }
     if let Some(Principal::User(user)) = visit.browser.as_ref().map(|browser| browser.session.principal)
         && !launcher::tiles(&visit.view, visit.account, user)?.is_empty()
     {

@@ -7,6 +7,8 @@ use warp::reply::Response;
 use super::authorize::{invalid_request_page, signed_in_as};
 use super::factor::{PendingSignIn, ask_factor};
 use super::links::{brought_back, expired_link_page};
+use super::organizations::invitation::Invited;
+use super::organizations::sign_up::{self, Founder};
 use super::own_pages::{faults, password_hint, password_policy_of_pages};
 use super::pages::{NewUser, OneField, with_script};
 use super::passkeys::Elsewhere;
@@ -76,6 +78,8 @@ struct Form {
     has_address: bool,
     /// The username that an invitation sets.
     fixed_name: Option<UserName>,
+    /// The invitation, if it is an organization's.
+    invited: Option<Invited>,
     passkeys: Option<Elsewhere>,
 }
 
@@ -146,7 +150,11 @@ fn domains(visit: &Visit<'_>) -> Result<String, Problem> {
 fn user_page(visit: &Visit<'_>, status: StatusCode, form: &Form, names: &Names, wrong: &Faults) -> Answer {
     let page = NewUser {
         frame: visit.frame(Some((form.action, &form.hidden)))?,
-        domains: if form.has_address { String::new() } else { domains(visit)? },
+        domains: if form.has_address {
+            form.invited.as_ref().map_or_default(|one| one.title(visit))
+        } else {
+            domains(visit)?
+        },
         action: form.action,
         hidden: &form.hidden,
         typed: names,
@@ -302,7 +310,9 @@ pub(super) fn invitation_page(
     email: &Email,
 ) -> Answer {
     let form = Form::by_link(visit, token)?;
-    if let Some(response) = by_domain::offer_to_invited(visit, pending, email, &form.hidden)? {
+    let organization = form.invited.as_ref().map(|one| one.invitation.organization);
+    if let Some(response) = by_domain::offer_to_invited(visit, pending, (email, organization), &form.hidden)?
+    {
         return Ok(response);
     }
 
@@ -367,6 +377,9 @@ fn refuse(visit: &Visit<'_>, form: &Form, names: &Names, failure: Failure) -> An
         wrong.name = Some(t.taken);
     } else if let Failure::WeakPassword(breaches) = &failure {
         wrong.password = faults(t, breaches);
+    } else if form.invited.is_some() && matches!(failure, Failure::Rejected(Rejection::LimitReached { .. })) {
+        let message = MessagePage { title: t.went_wrong, text: t.organization_full, on: None };
+        return visit.message_page(StatusCode::CONFLICT, message);
     } else if passkeys::answer(visit.call)?.is_some() {
         let refusal = first_passkey::explain(visit, &failure).ok_or(failure)?;
         (status, wrong.passkey) = (refusal.status, Some(refusal.text));
@@ -447,10 +460,17 @@ pub(super) fn awaits_approval(visit: &Visit<'_>, login: &str) -> Result<bool, Pr
 }
 
 /// Continues the request. A browser that has none gets a link to the application.
-pub(super) fn resume(visit: &Visit<'_>, pending: PendingRequest) -> Answer {
+pub(super) fn resume(visit: &Visit<'_>, mut pending: PendingRequest) -> Answer {
+    if let PendingRequest::Application(waiting) = &mut pending {
+        waiting.authorization.organization.is_sign_up = true;
+    }
     let (PendingRequest::Return(_), Some(browser)) = (&pending, &visit.browser) else {
         return pending.resume(visit);
     };
+    if Founder::find(visit, &pending)?.is_some() {
+        return redirect(&pending.through(visit, sign_up::PAGE));
+    }
+
     let text = signed_in_as(visit, browser)?;
     visit.message_page(StatusCode::OK, MessagePage { title: visit.texts.registered, text: &text, on: None })
 }
@@ -460,7 +480,14 @@ impl Form {
     fn of(visit: &Visit<'_>, pending: &PendingRequest) -> Result<Self, Problem> {
         let local = by_domain::local_field(visit.is_local);
         let hidden = pending.hidden().into_iter().chain(local).chain([visit.once()?]).collect();
-        Ok(Self { action: "registration", hidden, has_address: false, fixed_name: None, passkeys: None })
+        Ok(Self {
+            action: "registration",
+            hidden,
+            has_address: false,
+            fixed_name: None,
+            invited: None,
+            passkeys: None,
+        })
     }
 
     fn by_link(visit: &Visit<'_>, token: &str) -> Result<Self, Problem> {
@@ -472,6 +499,7 @@ impl Form {
             hidden,
             has_address: true,
             fixed_name,
+            invited: Invited::find(visit, token)?,
             passkeys: first_passkey::offer(visit, token)?,
         })
     }

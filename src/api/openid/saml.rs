@@ -99,14 +99,22 @@ async fn proceed(
     let Some(client) = app.find_client(&visit.view, visit.account, &authorization.client)? else {
         return unknown_page(visit);
     };
-    let browser = match ready(visit, authorization, &client)? {
-        Ok(browser) => browser,
+    let (browser, organization) = match ready(visit, authorization, &client)? {
+        Ok(ready) => ready,
         Err(page) => return Ok(page),
     };
     if application.lacks_name_id(&visit.view, &browser.session.principal)? {
         return ask_for_email(visit, application, authorization, browser);
     }
-    match app.saml_sign_in(application, authorization, &browser.session, &visit.call.request_once()).await {
+    match app
+        .saml_sign_in(
+            application,
+            authorization,
+            (&browser.session, organization),
+            &visit.call.request_once(),
+        )
+        .await
+    {
         Ok(Ok(form)) => respond(visit, application, &authorization.to, &form),
         Ok(Err(error)) => rejection_page(visit, application, &error),
         // A revocation came first in the log.

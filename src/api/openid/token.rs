@@ -359,6 +359,7 @@ fn granted(tokens: &OpenIdTokens, is_exchanged: bool) -> Response {
 #[derive(Deserialize)]
 struct DeviceRequest {
     scope: Option<String>,
+    organization: Option<String>,
 }
 
 pub(super) async fn device_authorization(api: &Api, call: &Call, account: &str) -> Answer {
@@ -374,7 +375,8 @@ pub(super) async fn device_authorization(api: &Api, call: &Call, account: &str) 
         proof: None,
         is_at_realm: false,
     };
-    let codes = api.app.request_device(&view, account, &client.proof, wanted, &request).await;
+    let organization = client.parameters.organization.as_deref();
+    let codes = api.app.request_device(&view, account, &client.proof, (wanted, organization), &request).await;
     client.answer(
         api,
         call,

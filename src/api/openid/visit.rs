@@ -19,6 +19,7 @@ use crate::app::openid::request::{OAuthError, ResponseMode, Return};
 use crate::app::sign_in::forwards_passwords;
 use crate::app::{Failure, Request};
 use crate::call::Call;
+use crate::domain::GroupId;
 use crate::domain::hosted::HostedPage;
 use crate::domain::openid::settings;
 use crate::domain::session::limits;
@@ -166,6 +167,16 @@ impl<'c> Visit<'c> {
         }
         self.browser = browser;
         Ok(())
+    }
+
+    /// The organization whose provider has opened the session.
+    pub(super) fn confinement(&self) -> Option<GroupId> {
+        self.browser.as_ref()?.confinement
+    }
+
+    /// The session, if it may see what its user has outside one organization.
+    pub(super) fn unconfined_browser(&self) -> Option<&Browser> {
+        self.browser.as_ref().filter(|browser| browser.confinement.is_none())
     }
 
     /// Sets the language: see [`preferred`].

@@ -33,7 +33,7 @@ pub(super) async fn acs(api: &Api, call: &Call, account: &str, id: &str) -> Answ
 }
 
 fn existing(rows: &dyn Read, account: AccountId, id: &str) -> Result<Provider, Problem> {
-    let id = ProviderId::parse(id).map_err(|_| unknown())?;
+    let id = ProviderId::parse_any(id).map_err(|_| unknown())?;
     Ok(provider::find(rows, account, &id)?.ok_or_else(unknown)?.value)
 }
 

@@ -123,7 +123,7 @@ fn rate_of(limits: &RateLimits, gate: Gate) -> Option<Rate> {
         Gate::Page => limits.login.map(|rate| rate.times(PAGES)),
         Gate::Refresh => limits.refresh,
         Gate::Service => limits.service,
-        Gate::Register => limits.register,
+        Gate::Register | Gate::Organization => limits.register,
         Gate::Bind => limits.ldap,
     }
 }

@@ -96,6 +96,30 @@ pub(super) struct Flow {
     pub(super) ldap_change: Option<PasswordChange>,
 }
 
+impl Flow {
+    /// Whether the user must enter a code from an email before adding a first factor. Whoever runs an organization's provider can
+    /// sign in as its users, so that sign-in alone is never enough.
+    fn takes_mail_code(
+        &self,
+        view: &View,
+        account: AccountId,
+        user: &crate::domain::user::User,
+        request: &Request,
+        now: Timestamp,
+    ) -> Result<bool, Rejection> {
+        let is_confined = self.assertion.as_ref().is_some_and(|one| one.provider.id.organization().is_some());
+        Ok(is_confined
+            || factor::takes_mail_code(
+                view,
+                account,
+                user,
+                (self.first, self.proven_at),
+                request.address,
+                now,
+            )?)
+    }
+}
+
 /// A code that was sent by mail during a sign-in.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(super) struct Mailed {

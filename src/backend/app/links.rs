@@ -464,7 +464,12 @@ impl App {
     }
 
     /// Reads the token of a link for that purpose.
-    fn named_by(&self, account: AccountId, token: &str, purpose: Purpose) -> Result<LinkName, Failure> {
+    pub(super) fn named_by(
+        &self,
+        account: AccountId,
+        token: &str,
+        purpose: Purpose,
+    ) -> Result<LinkName, Failure> {
         let name = LinkName::read(self.sealing_key()?, account, token);
         Ok(name.filter(|name| name.purpose == purpose).ok_or(Rejection::LinkExpired)?)
     }

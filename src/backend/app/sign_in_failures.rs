@@ -131,6 +131,6 @@ fn find_application(
 
 fn provider_name(rows: &dyn Read, account: AccountId, id: &str) -> Result<String, Rejection> {
     let found =
-        ProviderId::parse(id).ok().map(|id| provider::find(rows, account, &id)).transpose()?.flatten();
+        ProviderId::parse_any(id).ok().map(|id| provider::find(rows, account, &id)).transpose()?.flatten();
     Ok(found.map_or_else(|| "a deleted identity provider".to_owned(), |row| row.value.name.to_string()))
 }

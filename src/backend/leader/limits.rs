@@ -96,6 +96,8 @@ pub enum Gate {
     Page,
     /// A failed LDAP bind.
     Bind,
+    /// Creating an organization on a hosted page.
+    Organization,
 }
 
 impl Gate {
@@ -108,6 +110,7 @@ impl Gate {
             Self::Register => "register",
             Self::Page => "page",
             Self::Bind => "ldap",
+            Self::Organization => "organization",
         }
     }
 }

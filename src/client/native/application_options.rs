@@ -58,6 +58,12 @@ pub struct ApplicationOptions {
     /// Whether it keeps no accounts of its own, so that an offboarding lists it only if the user has opened it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keeps_no_accounts: Option<bool>,
+    /// Whether users sign in to an organization: `off`, `optional` or `required`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub organizations: Option<String>,
+    /// Whether a user without an organization may create one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub organization_sign_up: Option<bool>,
     /// Whether its URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_http: Option<bool>,

@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 use crate::domain::openid::client::{ClientType, GrantType, GroupsClaim};
 use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::profile::SecurityProfile;
+use crate::domain::organization::access::Mode;
 
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -130,4 +131,24 @@ impl GrantRequest {
 pub(super) enum ConsentRequest {
     Never,
     Ask,
+}
+
+/// Whether users sign in to an organization: never, if they have one, or always.
+#[derive(Clone, Copy, Deserialize, ToSchema)]
+#[schema(as = OrganizationsMode)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum OrganizationsRequest {
+    Off,
+    Optional,
+    Required,
+}
+
+impl From<OrganizationsRequest> for Mode {
+    fn from(requested: OrganizationsRequest) -> Self {
+        match requested {
+            OrganizationsRequest::Off => Self::Off,
+            OrganizationsRequest::Optional => Self::Optional,
+            OrganizationsRequest::Required => Self::Required,
+        }
+    }
 }

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::choices::{
     AlgorithmRequest, AudienceRequest, ClaimsRequest, ConsentRequest, GrantRequest, GroupsClaimRequest,
-    PkceRequest, ReuseRequest, SecurityProfileRequest, TypeRequest,
+    OrganizationsRequest, PkceRequest, ReuseRequest, SecurityProfileRequest, TypeRequest,
 };
 use super::declare::{Bounds, Context, Member, Shape, client_fields};
 use super::values::{
@@ -160,6 +160,13 @@ client_fields! {
         /// opened it, or if it has provisioning. Default: `false`.
         keeps_no_accounts: bool, Bounds::NONE, unchanged
             => |is_so| ClientSetting::Option(ClientOption::KeepsNoAccounts(is_so.unwrap_or_default()));
+        /// Whether users sign in to one of their organizations, which tokens name in `org_id`. For an API, any value but `off` lets
+        /// the roles in that organization count for its scopes. Default: `off`.
+        organizations: OrganizationsRequest, Bounds::NONE, unchanged
+            => |mode: Option<OrganizationsRequest>| ClientSetting::Option(ClientOption::Organizations(mode.map_or_default(Into::into)));
+        /// Whether a user without an organization may create one while signing in. It requires `organizations`. Default: `false`.
+        organization_sign_up: bool, Bounds::NONE, unchanged
+            => |is_allowed| ClientSetting::Option(ClientOption::OrganizationSignUp(is_allowed.unwrap_or_default()));
         /// Whether the URIs of a confidential client may use `http` on any host, for a private network. Default: `false`.
         allow_http: bool, Bounds::NONE, unchanged
             => |allows| ClientSetting::Option(ClientOption::AllowsHttp(allows.unwrap_or_default()));

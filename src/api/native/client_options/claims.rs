@@ -5,7 +5,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{invalid, label};
-use crate::domain::openid::mapping::{Destination, Mapping, Source};
+use crate::domain::openid::mapping::{Destination, Mapping, OrganizationField, Source};
 use crate::fields::AsciiWord;
 use crate::http::problem::Problem;
 use crate::native::references::{self, Names};
@@ -17,7 +17,8 @@ use crate::native::references::{self, Names};
 pub(in crate::native) struct ClaimBody {
     /// The name of the claim. The first entry of a name that has a value wins.
     name: AsciiWord,
-    /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`.
+    /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`; or
+    /// `organization.` and one of `id`, `slug`, `name`, `roles` and `attributes.KEY`.
     #[serde(skip_serializing_if = "Option::is_none")]
     from: Option<String>,
     /// A constant of any JSON type.
@@ -76,7 +77,7 @@ impl ClaimBody {
 
     fn parse(self, names: Names<'_>) -> Result<Mapping, Problem> {
         let source = match (self.from, self.value) {
-            (Some(from), None) => source(&from, "claims")?,
+            (Some(from), None) => sign_in_source(&from, "claims")?,
             (None, Some(value)) => Source::Value(value.to_string()),
             (None, None) | (Some(_), Some(_)) => {
                 return Err(invalid("claims", "an entry has either `from` or `value`"));
@@ -113,6 +114,9 @@ pub(in crate::native) fn source_name(source: &Source) -> Option<String> {
     if let Source::Attribute(key) = source {
         return Some(format!("attributes.{key}"));
     }
+    if let Source::Organization(field) = source {
+        return Some(field.name());
+    }
     SOURCES.iter().find(|(_, known)| known == source).map(|(name, _)| (*name).to_owned())
 }
 
@@ -123,4 +127,13 @@ pub(in crate::native) fn source(from: &str, field: &str) -> Result<Source, Probl
     let found = SOURCES.into_iter().find(|(name, _)| *name == from).map(|(_, source)| source);
     let names = SOURCES.map(|(name, _)| name).join(", ");
     found.ok_or_else(|| invalid(field, &format!("`from` must be one of {names}, or attributes.KEY")))
+}
+
+/// Like [`source`], for claims and SAML attributes. They belong to a sign-in, which may have an organization.
+pub(super) fn sign_in_source(from: &str, field: &str) -> Result<Source, Problem> {
+    if !from.starts_with("organization.") {
+        return source(from, field);
+    }
+    let rule = "after `organization.`, `from` must have id, slug, name, roles or attributes.KEY";
+    OrganizationField::parse(from).map(Source::Organization).ok_or_else(|| invalid(field, rule))
 }

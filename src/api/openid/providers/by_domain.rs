@@ -9,10 +9,12 @@ use serde::Deserialize;
 use warp::http::StatusCode;
 use warp::reply::Response;
 
+use super::of_organization::Scope;
 use super::start::is_step_up;
 use super::{ProviderButton, SSO, pending_link};
 use crate::Answer;
 use crate::app::links::visible;
+use crate::domain::GroupId;
 use crate::domain::federation::{Provider, provider, routing, sessions};
 use crate::domain::mail::invitation::by_provider;
 use crate::domain::{Email, Rejection};
@@ -49,7 +51,14 @@ pub(in crate::openid) fn route(
         return Ok(None);
     }
 
-    let providers = keep_routed(visit, list_enforced(visit, login)?)?;
+    let mut providers = keep_routed(visit, list_enforced(visit, login)?)?;
+    // Without a named organization, the password may be meant for another. A link is confirmed without its provider.
+    if providers.is_empty()
+        && !pending_link::is_confirming(visit)
+        && let scope @ Scope::Only(_) = Scope::of(visit, pending)?
+    {
+        providers = scope.list_required(visit, &as_email(login))?;
+    }
     (!providers.is_empty()).then(|| lead_to(visit, pending, &providers, login)).transpose()
 }
 
@@ -59,7 +68,10 @@ pub(in crate::openid) fn continue_with_sso(
     pending: &PendingRequest,
     login: &str,
 ) -> Answer {
-    let providers = list_providers(visit, login)?;
+    let mut providers = list_providers(visit, login)?;
+    if providers.is_empty() {
+        providers = Scope::of(visit, pending)?.list_for_email(visit, &as_email(login))?;
+    }
     if !providers.is_empty() {
         return lead_to(visit, pending, &providers, login);
     }
@@ -96,15 +108,21 @@ pub(in crate::openid) fn continue_with_sso(
 pub(in crate::openid) fn offer_to_invited(
     visit: &Visit<'_>,
     pending: &PendingRequest,
-    email: &Email,
+    (email, organization): (&Email, Option<GroupId>),
     hidden: &[(&'static str, String)],
 ) -> Result<Option<Response>, Problem> {
     let now = visit.api.app.now(&visit.view);
     let hint = [("login_hint", email.as_str().to_owned())];
     let mut buttons = Vec::new();
-    for provider in keep_routed(visit, list_enforced(visit, email.as_str())?)? {
-        if by_provider::find_acceptable(&visit.view, visit.account, &provider, email, now)?.is_some() {
-            buttons.push(ProviderButton::new(visit, pending, &provider, &hint));
+    if organization.is_some() {
+        let providers = Scope::of(visit, pending)?.list_for_email(visit, email.as_str())?;
+        let own = providers.iter().filter(|provider| provider.id.organization() == organization);
+        buttons.extend(own.map(|provider| ProviderButton::new(visit, pending, provider, &hint)));
+    } else {
+        for provider in keep_routed(visit, list_enforced(visit, email.as_str())?)? {
+            if by_provider::find_acceptable(&visit.view, visit.account, &provider, email, now)?.is_some() {
+                buttons.push(ProviderButton::new(visit, pending, &provider, &hint));
+            }
         }
     }
     if visit.is_local || buttons.is_empty() {
@@ -203,9 +221,12 @@ fn list_providers(visit: &Visit<'_>, login: &str) -> Result<Vec<Provider>, Rejec
         return Ok(Vec::new());
     }
 
-    // An application may send only `@example.com` as its hint.
-    let email = parse_email(login).unwrap_or_else(|| visible(login));
-    routing::list_for_email(&visit.view, visit.account, &email)
+    routing::list_for_email(&visit.view, visit.account, &as_email(login))
+}
+
+/// An application may send only `@example.com` as its hint.
+pub(super) fn as_email(login: &str) -> String {
+    parse_email(login).unwrap_or_else(|| visible(login))
 }
 
 /// The address with its domain in ASCII.

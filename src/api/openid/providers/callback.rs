@@ -6,6 +6,7 @@ use warp::reply::Response;
 use super::cookies::{self, BROWSER};
 use super::notice::Setback;
 use super::start::{Errand, begin, is_step_up};
+use super::trial;
 use super::{identities, pending_link, saml};
 use crate::app::Failure;
 use crate::app::federation::{Attempt, AuthorizationResponse, Callback, ProviderResponse, find_entra_code};
@@ -91,9 +92,15 @@ pub(super) async fn go_on(
         Err(invalid) => return invalid_request_page(&visit, &invalid),
     };
     let Some(provider) = provider else {
+        if trial::is_trial(&pending) {
+            return redirect(&trial::result_url(&visit, pending, "failed")?);
+        }
         return Setback::Failed.on_form(&visit, &pending, attempt.provider.id.as_str());
     };
     let back = Return { provider, attempt, response };
+    if trial::is_trial(&pending) {
+        return Box::pin(trial::finish(&visit, &back, pending)).await;
+    }
     if back.attempt.connecting.is_some() {
         let mut response = Box::pin(identities::finish_connecting(&visit, &back)).await?;
         back.forget(&visit, &mut response)?;
@@ -184,7 +191,7 @@ impl Return {
     }
 
     /// Deletes the cookies of the attempt.
-    fn forget(&self, visit: &Visit<'_>, response: &mut Response) -> Result<(), Problem> {
+    pub(super) fn forget(&self, visit: &Visit<'_>, response: &mut Response) -> Result<(), Problem> {
         saml::forget(visit, response, &self.attempt)?;
         cookies::forget_request(visit, response, &self.attempt)
     }
@@ -221,9 +228,9 @@ pub(super) const fn setback_of(denial: Denial) -> Setback {
         | Denial::ConfirmationNeeded
         | Denial::ProviderMfaNeeded
         | Denial::EndDatePassed
-        | Denial::NotMember
-        | Denial::OwnSignInNeeded
         | Denial::OperatorNeedsFactor => Setback::Refused,
+        Denial::NotMember => Setback::NotMember,
+        Denial::OwnSignInNeeded => Setback::NeedsFactor,
     }
 }
 

@@ -113,7 +113,7 @@ pub(in crate::openid) fn note_sign_in(visit: &Visit<'_>, response: &mut Response
 
 /// Prepares the next sign-in, if the account has providers.
 pub(in crate::openid) fn note_sign_out(visit: &Visit<'_>, response: &mut Response) -> Result<(), Problem> {
-    if provider::list(&visit.view, visit.account)?.is_empty() {
+    if visit.confinement().is_none() && provider::list(&visit.view, visit.account)?.is_empty() {
         return Ok(());
     }
     ask_for_account(visit, response)

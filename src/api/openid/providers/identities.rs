@@ -219,7 +219,7 @@ fn here(visit: &Visit<'_>) -> String {
 }
 
 fn user_of(visit: &Visit<'_>) -> Option<UserId> {
-    match visit.browser.as_ref()?.session.principal {
+    match visit.unconfined_browser()?.session.principal {
         Principal::User(user) => Some(user),
         Principal::Service(_) | Principal::Subject(_) => None,
     }

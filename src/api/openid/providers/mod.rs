@@ -11,11 +11,14 @@ pub(super) mod callback;
 mod cookies;
 pub mod identities;
 pub(super) mod notice;
+pub(super) mod of_organization;
 pub(super) mod pending_link;
 mod saml;
 pub(super) mod start;
+mod trial;
 
 pub(super) use cookies::{note_sign_in, note_sign_out};
+use of_organization::Scope;
 
 use warp::http::StatusCode;
 use warp::reply::Response;
@@ -26,6 +29,7 @@ use super::visit::{MessagePage, Visit};
 use super::with_query;
 use crate::app::openid::request::AuthorizationRequest;
 use crate::domain::federation::{Provider, ProviderId, exclusive, identity, provider, routing, sessions};
+use crate::domain::openid::client::ClientId;
 use crate::domain::{Principal, Rejection, factor};
 use crate::http::problem::Problem;
 use crate::ui::icons;
@@ -63,8 +67,12 @@ impl ProviderButton {
         fields: &[(&'static str, String)],
     ) -> Self {
         let fields: Vec<_> = fields.iter().map(|(name, value)| (*name, value.as_str())).collect();
+        Self::at(visit, provider, with_query(&pending.through(visit, &start_page(provider)), &fields))
+    }
+
+    fn at(visit: &Visit<'_>, provider: &Provider, url: String) -> Self {
         Self {
-            url: with_query(&pending.through(visit, &start_page(provider)), &fields),
+            url,
             icon: icons::of_provider(provider.kind()),
             text: fill(visit.texts.continue_with, &[("app", provider.name.as_str())]),
         }
@@ -87,8 +95,14 @@ impl ProviderOffer {
             return Ok(Self { buttons: Vec::new(), sso: None, local_url: None, routing_url, is_local: true });
         }
 
-        let mut buttons = Vec::new();
-        let mut has_hidden_domain = false;
+        // An organization's provider confirms no link.
+        let scope = if announced.is_empty() { Scope::of(visit, pending)? } else { Scope::None };
+        let mut buttons: Vec<_> = scope
+            .list_shown(visit)?
+            .iter()
+            .map(|one| ProviderButton::new(visit, pending, one, &[]))
+            .collect();
+        let mut has_hidden_domain = scope == Scope::Any;
         for provider in &all {
             if is_shown(visit, provider)? {
                 buttons.push(ProviderButton::new(visit, pending, provider, announced));
@@ -122,7 +136,8 @@ fn is_shown(visit: &Visit<'_>, provider: &Provider) -> Result<bool, Rejection> {
         return Ok(true);
     }
 
-    let Some(Principal::User(user)) = visit.browser.as_ref().map(|browser| browser.session.principal) else {
+    let Some(Principal::User(user)) = visit.unconfined_browser().map(|browser| browser.session.principal)
+    else {
         return Ok(false);
     };
     Ok(identity::of_user(&visit.view, visit.account, user)?.iter().any(|(_, at)| at.uid == provider.uid))
@@ -138,9 +153,17 @@ fn shown_name<'p>(visit: &Visit<'_>, provider: &'p Provider) -> Result<&'p str, 
 pub(super) fn first_page(
     visit: &Visit<'_>,
     authorization: &AuthorizationRequest,
+    client: &ClientId,
 ) -> Result<String, Rejection> {
     let hinted = match (enabled(visit, authorization.provider_hint.as_deref())?, &authorization.login_hint) {
-        (None, Some(login)) => by_domain::list_enforced(visit, login)?.into_iter().next(),
+        (None, Some(login)) => {
+            let mut required = by_domain::list_enforced(visit, login)?;
+            required.extend(
+                Scope::of_request(visit, authorization, client)?
+                    .list_required(visit, &by_domain::as_email(login))?,
+            );
+            required.into_iter().next()
+        }
         (named, _) => named,
     };
     let hinted = hinted.map_or_else(|| required_by_browser(visit), |named| Ok(Some(named)))?;
@@ -188,8 +211,14 @@ fn start_page(provider: &Provider) -> String {
     format!("providers/{}/start", provider.id)
 }
 
+/// One of the account's own providers.
 fn enabled(visit: &Visit<'_>, id: Option<&str>) -> Result<Option<Provider>, Rejection> {
-    let Some(Ok(id)) = id.map(ProviderId::parse) else { return Ok(None) };
+    Ok(enabled_of_anyone(visit, id)?.filter(|provider| provider.id.organization().is_none()))
+}
+
+/// It may be an organization's.
+fn enabled_of_anyone(visit: &Visit<'_>, id: Option<&str>) -> Result<Option<Provider>, Rejection> {
+    let Some(Ok(id)) = id.map(ProviderId::parse_any) else { return Ok(None) };
     Ok(provider::find(&visit.view, visit.account, &id)?
         .map(|row| row.value)
         .filter(|provider| provider.is_enabled && provider.has_sign_in_page()))

@@ -37,6 +37,10 @@ pub(super) enum Setback {
     Needed,
     /// The change requires a recent sign-in.
     SignInAgain,
+    /// The provider's organization has not invited the user, or has removed her.
+    NotMember,
+    /// The user must set up MFA after a sign-in without the provider.
+    NeedsFactor,
 }
 
 #[derive(Default, Deserialize)]
@@ -56,6 +60,8 @@ impl Setback {
             Self::Taken => "taken",
             Self::Needed => "needed",
             Self::SignInAgain => "sign_in_again",
+            Self::NotMember => "not_member",
+            Self::NeedsFactor => "needs_factor",
         }
     }
 
@@ -78,7 +84,7 @@ impl Notice {
     pub(in crate::openid) fn of_url(visit: &Visit<'_>) -> Result<Option<Self>, Problem> {
         let Parameters { problem, provider } =
             query::parse(Some(visit.call.query_text())).unwrap_or_default();
-        let (Some(setback), Some(Ok(id))) = (problem, provider.as_deref().map(ProviderId::parse)) else {
+        let (Some(setback), Some(Ok(id))) = (problem, provider.as_deref().map(ProviderId::parse_any)) else {
             return Ok(None);
         };
         let Some(provider) = provider::find(&visit.view, visit.account, &id)? else { return Ok(None) };
@@ -88,6 +94,8 @@ impl Notice {
             Setback::Refused => (t.provider_failed, t.provider_refused),
             Setback::NotRecent => (t.provider_failed, t.provider_not_recent),
             Setback::Disabled => (t.provider_failed, t.user_disabled),
+            Setback::NotMember => (t.no_organization_access, t.ask_for_invitation),
+            Setback::NeedsFactor => (t.without_sso, t.must_add_factor),
             Setback::Taken => (t.other_site, t.identity_taken),
             Setback::Needed => (t.other_site, t.identity_needed),
             Setback::Canceled => {

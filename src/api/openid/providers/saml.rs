@@ -10,6 +10,7 @@ use warp::reply::Response;
 
 use super::callback::go_on;
 use super::start::{Errand, begin};
+use super::trial;
 use super::{by_domain, cookies, shown_name};
 use crate::Answer;
 use crate::app::federation::saml::{SamlOutcome, SamlResponse, is_denied_at_provider};
@@ -155,8 +156,14 @@ fn rejection_page(
     let text = format!("{} {rejected}", fill(hint, &named));
 
     let query = attempt.and_then(|attempt| cookies::request_of(visit, attempt));
-    let form = query.map(|query| format!("{}?{query}", visit.at("sign-in", &[])));
-    let on = form.as_deref().map(|url| (url, visit.texts.sign_in));
+    let next = match query {
+        Some(query) => match trial::find_in(&query) {
+            Some(pending) => Some((trial::result_url(visit, pending, "failed")?, visit.texts.proceed)),
+            None => Some((format!("{}?{query}", visit.at("sign-in", &[])), visit.texts.sign_in)),
+        },
+        None => None,
+    };
+    let on = next.as_ref().map(|(url, label)| (url.as_str(), *label));
     let mut response =
         visit.message_page(StatusCode::BAD_REQUEST, MessagePage { title: &title, text: &text, on })?;
     // Otherwise the next click on the provider's tile would count as a loop.

@@ -4,7 +4,9 @@ use warp::reply::Response;
 
 use super::cookies::{self, BROWSER, OTHER_ACCOUNT};
 use super::notice::Setback;
-use super::{by_domain, enabled, pending_link, saml};
+use super::of_organization::Scope;
+use super::{by_domain, pending_link, saml};
+use super::{enabled_of_anyone, trial};
 use crate::app::federation::{Attempt, Prompt};
 use crate::app::openid::request::{AuthorizationRequest, Parameters};
 use crate::call::Call;
@@ -37,11 +39,22 @@ const STEP_UP_MAX_AGE_S: u64 = 120;
 pub(in crate::openid) async fn start(api: &Api, call: &Call, account: &str, id: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let pending = pending_request(&mut visit, call.query()?)?;
-    let (Ok(pending), Some(provider)) = (pending, enabled(&visit, Some(id))?) else {
-        // That page explains an invalid request, and has the current providers.
-        return redirect(&format!("{}?{}", visit.at("sign-in", &[]), call.query_text()));
-    };
-    begin(&visit, &provider, &pending, Errand::SignIn).await
+    if let (Ok(pending), Some(provider)) = (pending, enabled_of_anyone(&visit, Some(id))?)
+        && may_start(&visit, &provider, &pending)?
+    {
+        return begin(&visit, &provider, &pending, Errand::SignIn).await;
+    }
+
+    // That page explains an invalid request, and has the current providers.
+    redirect(&format!("{}?{}", visit.at("sign-in", &[]), call.query_text()))
+}
+
+fn may_start(visit: &Visit<'_>, provider: &Provider, pending: &PendingRequest) -> Result<bool, Problem> {
+    if trial::is_trial(pending) {
+        trial::is_allowed(visit, provider)
+    } else {
+        Ok(Scope::of(visit, pending)?.includes(provider))
+    }
 }
 
 /// Sends the browser to the provider for a sign-in, or back to the form if that is not possible now.
@@ -54,7 +67,10 @@ pub(super) async fn begin(
     let mut prompt = prompt_of(visit, pending)?;
     prompt.login_hint = by_domain::find_typed_email(visit).or(prompt.login_hint);
     // A user who is signed in and has come to the form anyway wants another account.
-    let is_switching = visit.browser.is_some() && prompt.max_age_s.is_none() && !pending.wants_more();
+    // One who must use her organization's SSO has been sent here.
+    let is_sent = provider.id.organization().is_some() && visit.confinement().is_none();
+    let is_switching =
+        visit.browser.is_some() && !is_sent && prompt.max_age_s.is_none() && !pending.wants_more();
     prompt.selects_account =
         errand == Errand::SignIn && (is_switching || cookies::get(visit, OTHER_ACCOUNT).is_some());
     prompt.tries_session_first &= errand != Errand::Retry;

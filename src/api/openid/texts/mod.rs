@@ -215,6 +215,20 @@ pub struct Texts {
     pub administrator_only: &'static str,
     pub bad_email: &'static str,
 
+    // Signing in to an organization
+    pub(crate) choose_organization: &'static str,
+    pub(crate) new_organization: &'static str,
+    pub(crate) new_organization_hint: &'static str,
+    pub(crate) organization_name: &'static str,
+    pub(crate) enter_name: &'static str,
+    pub(crate) no_organization_access: &'static str,
+    pub(crate) ask_for_invitation: &'static str,
+    pub(crate) join_organization: &'static str,
+    pub(crate) invitation_for: &'static str,
+    pub(crate) joined_organization: &'static str,
+    pub(crate) organization_full: &'static str,
+    pub(crate) accept_invitation: &'static str,
+
     // Asking what an application may have
     pub(crate) allow_title: &'static str,
     pub(crate) allow_back_to: &'static str,

@@ -174,9 +174,7 @@ impl App {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
         let flow = self.open_flow(&view, account, flow)?.ok_or(Rejection::Unauthenticated)?;
         let user = without_factor(&view, account, &flow)?;
-        let begun = (flow.first, flow.proven_at);
-        let takes_code =
-            factor::takes_mail_code(&view, account, &user, begun, request.address, self.now(&view))?;
+        let takes_code = flow.takes_mail_code(&view, account, &user, request, self.now(&view))?;
         if takes_code && flow.mail.is_none_or(|mail| !mail.is_typed) {
             let command = LinkCommand::AskFactorCode { user: user.id, language: label(language)? };
             let done = self.execute_anonymously(account, command, request).await?;

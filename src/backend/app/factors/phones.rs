@@ -127,7 +127,7 @@ impl App {
     ) -> Result<(PhoneNumber, Done), Failure> {
         let view = self.rows_for(request).await?;
         let flow = self.open_flow(&view, account, flow)?.ok_or(Rejection::Unauthenticated)?;
-        let (Flow { user, epoch, proven_at, first, .. }, now) = (&flow, self.now(&view));
+        let (Flow { user, epoch, proven_at, .. }, now) = (&flow, self.now(&view));
         let phone = match recipient {
             Recipient::Factor(asked) => {
                 if let Some(until) = factor::failed_attempts(&view, account, *user)?.locked_until(now) {
@@ -141,14 +141,8 @@ impl App {
             }
             Recipient::New(number) => {
                 let owner = without_factor(&view, account, &flow)?;
-                if factor::takes_mail_code(
-                    &view,
-                    account,
-                    &owner,
-                    (*first, *proven_at),
-                    request.address,
-                    now,
-                )? && flow.mail.is_none_or(|mail| !mail.is_typed)
+                if flow.takes_mail_code(&view, account, &owner, request, now)?
+                    && flow.mail.is_none_or(|mail| !mail.is_typed)
                 {
                     return Err(Rejection::Unauthenticated.into());
                 }

@@ -3,11 +3,13 @@
 //! # Why they are lines of their own
 //! They are read when the email is sent, and any of them can be missing: its object is gone, or its text looks like a link.
 
+use super::safe_text::is_plain_name;
 use super::safe_text::{has_link, person_name};
 use super::texts::{Texts, fill};
 use crate::domain::mail::invitation;
 use crate::domain::mail::outbox::{Content, Mail, Notice};
 use crate::domain::openid::client::{self, ClientId};
+use crate::domain::organization;
 use crate::domain::user::{self, User};
 use crate::domain::{
     AccountId, Actor, Lifetime, Principal, Read, Rejection, Timestamp, UserId, access_request, access_review,
@@ -37,7 +39,7 @@ pub(super) fn list(
     };
 
     let mut found = Vec::new();
-    if mail.content == Content::Invitation {
+    if matches!(mail.content, Content::Invitation | Content::OrganizationInvitation(_)) {
         if let Some(Principal::User(by)) =
             invitation::find(rows, account, mail.id, now)?.and_then(|found| found.by)
         {
@@ -75,6 +77,19 @@ pub(super) fn list(
         .into_iter()
         .filter_map(|(key, value)| Some((texts.get(key), value.filter(|value| is_safe(value))?)))
         .collect())
+}
+
+/// The name of the organization that invites, or else its slug. Any stranger may have chosen both.
+pub(super) fn name_organization(
+    rows: &dyn Read,
+    account: AccountId,
+    content: &Content,
+) -> Result<String, Rejection> {
+    let Content::OrganizationInvitation(id) = content else { return Ok(String::new()) };
+
+    let found = organization::find(rows, account, *id)?.map(|row| row.value);
+    let mut names = found.iter().flat_map(|one| [one.name.as_str(), one.slug.as_str()]);
+    Ok(names.find(|name| is_plain_name(name)).unwrap_or("…").to_owned())
 }
 
 /// The user who has sent the command that wrote the email, or whom it has created.

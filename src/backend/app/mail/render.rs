@@ -60,16 +60,19 @@ struct Values {
     address: String,
     name: String,
     inviter: String,
+    /// Only in an organization's invitation.
+    organization: String,
     support: Option<String>,
 }
 
 impl Values {
-    fn owned(&self, texts: &Texts, mail: &Mail) -> [(&'static str, String); 7] {
+    fn owned(&self, texts: &Texts, mail: &Mail) -> [(&'static str, String); 8] {
         [
             ("site", self.site.clone()),
             ("address", self.address.clone()),
             ("name", self.name.clone()),
             ("inviter", self.inviter.clone()),
+            ("organization", self.organization.clone()),
             (SUPPORT, self.support.clone().unwrap_or_default()),
             ("when", texts.moment(mail.created_at)),
             detail(texts, &mail.content),
@@ -134,6 +137,8 @@ impl App {
         };
         let own = match tried {
             Some(text) => Some((chosen, text.clone())),
+            // The account's template for invitations is meant for its own people, and does not name the organization.
+            None if matches!(mail.content, Content::OrganizationInvitation(_)) => None,
             None => stored(chosen)?.or(stored(fallback)?),
         };
         let own = own.filter(|(texts, own)| known.are_safe_in(own, texts, mail, host_of(&issuer.endpoints)));
@@ -205,6 +210,7 @@ impl App {
         Ok(Values {
             name: name_of(mail.user)?.or_else(|| example("Ann Lee")).unwrap_or_else(|| address.clone()),
             inviter: name_of(inviter)?.or_else(|| example("Maya Lindqvist")).unwrap_or_else(|| site.clone()),
+            organization: details::name_organization(rows, account, &mail.content)?,
             // The ASCII form cannot pass for another domain.
             support: support::find(rows, account)?.map(String::from),
             address,

@@ -68,7 +68,7 @@ pub(super) fn person_name(user: &User) -> Option<String> {
     is_plain_name(&name).then_some(name)
 }
 
-fn is_plain_name(name: &str) -> bool {
+pub(super) fn is_plain_name(name: &str) -> bool {
     // Persian and the scripts of India need joiners.
     let is_odd =
         |c: char| FULL_STOPS.contains(&c) || (is_invisible(c) && !matches!(c, '\u{200c}' | '\u{200d}'));

@@ -218,6 +218,13 @@ fn layout_of(content: &Content) -> [&'static str; 4] {
             StaleCause::Unfinished => "stale / stale.unfinished",
         };
         [subject, before, button, after]
+    } else if let Content::OrganizationInvitation(_) = content {
+        [
+            "organization_invitation.subject",
+            "organization_invitation",
+            "invitation.button",
+            "invitation.ignore",
+        ]
     } else if let Content::Notice(Notice::DirectoryPassword(None)) = content {
         [
             "new_password.subject",

@@ -11,6 +11,7 @@ use super::keycloak::{self, Keycloak};
 use super::keys::AccountKeys;
 use super::lists::Lists;
 use super::mapped::Subject;
+use super::membership::Membership;
 use super::profile::unpack_session;
 use super::realm::is_realm_issuer;
 use super::refresh_token::session_of_refresh;
@@ -119,7 +120,9 @@ impl App {
     pub fn userinfo(&self, view: &View, account: AccountId, token: &GoodToken) -> Result<Value, Failure> {
         let client =
             self.find_client(view, account, &token.claims.client_id)?.ok_or(Rejection::Unauthenticated)?;
-        userinfo_of(view, account, &client, &token.live.session.principal, &token.claims)
+        let session = &token.live.session;
+        let membership = Membership::of_session(view, account, session, self.now(view))?;
+        userinfo_of(view, account, &client, (&session.principal, membership.as_ref()), &token.claims)
     }
 
     /// The introspection of a token (RFC 7662). A token is inactive for a client unless it is the client's own, or for an API
@@ -151,13 +154,17 @@ impl App {
             let may_see_name = !client.is_self_made() || scope.split(' ').any(|scope| scope == "profile");
             let mut claims = AccessClaims { scope, scopes_omitted: false, ..(*good.claims).clone() };
             let subject = Subject { view, account, principal: &good.live.session.principal };
+            let membership = Membership::of_session(view, account, &good.live.session, self.now(view))?;
             if claims.is_of_keycloak() {
                 let id = ClientId::parse(&claims.client_id)?;
                 if let Some(keycloak) = Keycloak::of(subject, &id, &claims.scope)? {
                     keycloak.complete(&mut claims, &good.claims.scope)?;
                 }
             } else if std::mem::take(&mut claims.claims_omitted) {
-                subject.mapped_for_audience(&good.claims)?.add_all(&mut claims.mapped);
+                subject.mapped_for_audience(&good.claims, membership.as_ref())?.add_all(&mut claims.mapped);
+            }
+            if let Some(own) = membership.filter(|own| own.is_named_in(&good.claims.mapped)) {
+                claims.mapped.extend(own.claims());
             }
             let told = serde_json::to_value(&claims);
             let mut told = told.map_err(|_| Failure::Internal("the claims are not valid JSON"))?;
@@ -180,10 +187,16 @@ impl App {
             let subject =
                 Subject { view, account, principal: &session.principal }.identify_at(&client.row.id)?;
             let expires_at = terms_of(view, account, session.id)?.cap(session.expires_at);
-            json!({
-                "active": true, "client_id": client.name, "sub": subject, "scope": scopes.join(" "),
+            let membership = Membership::of_session(view, account, &session, self.now(view))?;
+            let mut told = json!({
+                "active": true,
+                "client_id": client.name, "sub": subject, "scope": scopes.join(" "),
                 "exp": self.ahead(view).date(expires_at).seconds(), "token_type": "refresh_token",
-            })
+            });
+            if let Some(members) = told.as_object_mut() {
+                members.extend(membership.iter().flat_map(Membership::claims));
+            }
+            told
         } else {
             inactive
         })
@@ -207,7 +220,16 @@ impl App {
         let is_meant = |one: &Label| good.claims.aud.is_for(std::slice::from_ref(one));
         let resources = own.resources.into_iter().filter(is_meant).collect();
         let is_for_api = api_scope::is_of_token(view, account, session.id, &scopes)?;
-        let (named, _) = still_granted(view, account, &client, session, &scopes, resources, is_for_api)?;
+        let membership = Membership::of_session(view, account, session, self.now(view))?;
+        let (named, _) = still_granted(
+            view,
+            account,
+            &client,
+            (session, membership.as_ref()),
+            &scopes,
+            resources,
+            is_for_api,
+        )?;
         if !good.claims.scopes_omitted {
             return Ok(named.join(" "));
         }
@@ -320,14 +342,14 @@ pub(super) fn userinfo_of(
     view: &View,
     account: AccountId,
     client: &KnownClient,
-    principal: &Principal,
+    (principal, membership): (&Principal, Option<&Membership>),
     access: &AccessClaims,
 ) -> Result<Value, Failure> {
     let mut told = claims::of(view, account, &client.row.id, principal, &access.scope)?;
     let names = requested_claims::of(view, account, access.sid)?.userinfo;
     told.extend(release(view, account, client, principal, &names)?);
     let subject = Subject { view, account, principal };
-    let of_id_token = subject.mapped(&client.row.id, Destination::IdToken, access)?;
+    let of_id_token = subject.mapped(&client.row.id, Destination::IdToken, access, membership)?;
     let may_be_omitted = of_id_token.may_exceed_id_token(&told, access);
 
     if let Some(keycloak) = Keycloak::of(subject, &client.row.id, &access.scope)? {
@@ -340,8 +362,9 @@ pub(super) fn userinfo_of(
         of_id_token.add_all(&mut told);
     }
     if access.claims_omitted && !access.is_of_keycloak() {
-        subject.mapped_for_audience(access)?.add_all(&mut told);
+        subject.mapped_for_audience(access, membership)?.add_all(&mut told);
     }
-    subject.mapped(&client.row.id, Destination::UserInfo, access)?.add_all(&mut told);
+    subject.mapped(&client.row.id, Destination::UserInfo, access, membership)?.add_all(&mut told);
+    told.extend(membership.into_iter().flat_map(Membership::claims));
     Ok(Value::Object(told))
 }

@@ -14,6 +14,7 @@ use crate::domain::openid::access::Denial;
 use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::session::{ClientSession, Program};
+use crate::domain::organization;
 use crate::domain::session::Session;
 use crate::domain::sign_in::failures;
 use crate::domain::{AccountId, Actor, Origin, Principal, session};
@@ -79,7 +80,10 @@ impl App {
                 "invalid_request",
                 "The access rule of this client does not admit the user of `subject_token`.",
             ),
-            Denial::NotAdmitted(_) | Denial::Organization(..) => OAuthError(
+            Denial::Organization(..) => {
+                OAuthError("invalid_request", "This client requires a `subject_token` for an organization.")
+            }
+            Denial::NotAdmitted(_) => OAuthError(
                 "invalid_target",
                 "The access rule of this `resource` does not admit the user or service account.",
             ),
@@ -126,7 +130,10 @@ impl App {
         let Some(row) = session::find(view, account, subject)? else { return Ok(None) };
         let circumstances = Circumstances::of_session(view, account, &row.value, None, now)?;
         let addresses = access_policy::sessions::terms_of(view, account, subject)?.addresses;
-        Ok(Some(ClientCase { addresses, ..ClientCase::new(row.value.principal, requested, circumstances) }))
+        let usage =
+            ClientCase { addresses, ..ClientCase::new(row.value.principal, requested, circumstances) };
+        let via = row.value.method.via().map(|via| via.provider);
+        Ok(Some(usage.in_organization(organization::access::of_session(view, account, subject)?, via)))
     }
 
     /// Whether a policy denies the refresh of a live session. A public client is where its user is, so its request counts.
@@ -166,7 +173,9 @@ impl App {
         let circumstances =
             Circumstances::of_session(view, account, &browser.value, request.address, self.now(view))?;
         let requested = (&client.row.id, allowed.resources.as_slice());
-        let usage = ClientCase::new(browser.value.principal, requested, circumstances);
+        let via = browser.value.method.via().map(|via| via.provider);
+        let usage = ClientCase::new(browser.value.principal, requested, circumstances)
+            .in_organization(allowed.organization, via);
 
         let denial = usage.denial(view, account)?.filter(|one| matches!(one, Denial::Policy(..)));
         self.record_decision(view, account, &usage, allowed.browser, &request.origin, denial.as_ref());

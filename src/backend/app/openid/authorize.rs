@@ -12,15 +12,18 @@ use super::assurance::Assurance;
 use super::by_browser;
 use super::clients::KnownClient;
 use super::demands::{Demands, SPENT};
+use super::organization::OrganizationRequest;
 use super::request::{AuthorizationRequest, OAuthError};
 use crate::app::{App, Done, Failure, Request};
 use crate::auth::sealed_value::{self, Purpose};
 use crate::auth::token;
+use crate::domain::GroupId;
 use crate::domain::credential::Basis;
 use crate::domain::directory::ldap::freshness;
 use crate::domain::openid::client::{ClientId, ClientType};
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME};
 use crate::domain::openid::{OpenIdCommand, consent};
+use crate::domain::organization::access::confinement;
 use crate::domain::session::{self, Session, TokenProfile};
 use crate::domain::{AccountId, Action, Label, Principal, Rejection, SecretHash, SessionId, Timestamp};
 
@@ -45,6 +48,8 @@ pub struct Code {
     /// The browser's, for access policies.
     #[serde(deserialize_with = "sealed_value::appended")]
     pub address: Option<IpAddr>,
+    #[serde(deserialize_with = "sealed_value::appended")]
+    pub organization: Option<GroupId>,
 }
 
 /// A request as the pages carry it.
@@ -53,6 +58,8 @@ struct SealedRequest {
     authorization: AuthorizationRequest,
     #[serde(deserialize_with = "sealed_value::appended")]
     demands: Option<Demands>,
+    #[serde(deserialize_with = "sealed_value::appended")]
+    organization: Option<OrganizationRequest>,
 }
 
 /// A browser that is signed in.
@@ -70,6 +77,8 @@ pub struct Browser {
     pub needs_provider: bool,
     /// The same for the user's LDAP directory, while its last complete sync is too old.
     pub needs_directory: bool,
+    /// The organization whose provider has opened the session. It is good for nothing else.
+    pub confinement: Option<GroupId>,
 }
 
 /// The next step for a request.
@@ -147,6 +156,10 @@ impl App {
         let lacks_factor = assurance.lacks_factor(view, account, session.principal, self.now(view))?;
         let needs_provider = !Basis::of_single_sign_on(&session).holds(view, account, self.now(view))?;
         let needs_directory = !freshness::allows_single_sign_on(view, account, &session, self.now(view))?;
+        let confinement = match session.method.via() {
+            Some(_) => confinement(view, account, session.id)?,
+            None => None,
+        };
         Ok(Browser {
             session,
             authenticated_at,
@@ -155,6 +168,7 @@ impl App {
             lacks_factor,
             needs_provider,
             needs_directory,
+            confinement,
         })
     }
 
@@ -209,6 +223,7 @@ impl App {
         let sealed = SealedRequest {
             authorization: authorization.clone(),
             demands: authorization.demands.unless_empty(),
+            organization: authorization.organization.unless_empty(),
         };
         Ok(sealed_value::seal(self.sealing_key()?, Purpose::Request, account.as_str(), &sealed)?)
     }
@@ -231,8 +246,9 @@ impl App {
         );
         let age =
             |authorization: &AuthorizationRequest| self.now(view).0.saturating_sub(authorization.asked_at.0);
-        Ok(opened.ok().map(|SealedRequest { mut authorization, demands }| {
+        Ok(opened.ok().map(|SealedRequest { mut authorization, demands, organization }| {
             authorization.demands = demands.unwrap_or_default();
+            authorization.organization = organization.unwrap_or_default();
             let is_in_time = age(&authorization) <= REQUEST_LIFETIME_MS;
             (authorization, is_in_time)
         }))
@@ -248,7 +264,7 @@ impl App {
         account: AccountId,
         client: &KnownClient,
         authorization: AuthorizationRequest,
-        browser: &Browser,
+        (browser, organization): (&Browser, Option<GroupId>),
         address: Option<IpAddr>,
     ) -> Result<Result<String, OAuthError>, Failure> {
         if authorization.demands.is_spent(view, account, client, self.now(view))? {
@@ -278,6 +294,7 @@ impl App {
             issued_at,
             demands,
             address,
+            organization,
         };
         Ok(Ok(sealed_value::seal(self.sealing_key()?, Purpose::Code, account.as_str(), &code)?))
     }
@@ -385,6 +402,7 @@ mod tests {
             asked_at: Timestamp(0),
             provider_hint: None,
             demands: Demands::default(),
+            organization: OrganizationRequest::default(),
         }
     }
 
@@ -393,9 +411,12 @@ mod tests {
         let old = postcard::to_vec(&asked()).unwrap();
         assert_eq!(postcard::from_bytes::<SealedRequest>(&old).unwrap().authorization, asked());
 
-        let new =
-            postcard::to_vec(&SealedRequest { authorization: asked(), demands: Some(Demands::default()) })
-                .unwrap();
+        let new = postcard::to_vec(&SealedRequest {
+            authorization: asked(),
+            demands: Some(Demands::default()),
+            organization: None,
+        })
+        .unwrap();
         assert_eq!(postcard::from_bytes::<AuthorizationRequest>(&new).unwrap(), asked());
     }
 

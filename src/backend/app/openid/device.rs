@@ -5,12 +5,14 @@ use serde::{Deserialize, Serialize};
 
 use super::clients::{ClientProof, KnownClient};
 use super::grants::Wanted;
+use super::organization::OrganizationRequest;
 use super::request::OAuthError;
 use super::{api_scope, by_browser};
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::sealed_value::{self, Purpose};
 use crate::auth::token;
+use crate::domain::GroupId;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientId, GrantType};
 use crate::domain::openid::device::{self, DEVICE_LIFETIME, DeviceAnswer, DeviceRequest, NewDeviceRequest};
@@ -44,6 +46,7 @@ pub(super) struct Allowed {
     pub(super) scopes: Vec<Label>,
     pub(super) resources: Vec<Label>,
     pub(super) expires_at: Timestamp,
+    pub(super) organization: Option<GroupId>,
 }
 
 pub(super) enum Polled {
@@ -67,7 +70,7 @@ impl App {
         view: &View,
         account: AccountId,
         proof: &ClientProof,
-        wanted: Wanted<'_>,
+        (wanted, organization): (Wanted<'_>, Option<&str>),
         request: &Request,
     ) -> Result<Result<DeviceCodes, OAuthError>, Failure> {
         let client = self.prove_client(view, account, proof, request).await?;
@@ -82,6 +85,11 @@ impl App {
             Ok(granted) => granted,
             Err(error) => return Ok(Err(error)),
         };
+        let organization =
+            match OrganizationRequest::parse_requested(view, account, &client.row.id, organization)? {
+                Ok(organization) => organization,
+                Err(error) => return Ok(Err(error)),
+            };
         let is_for_api = api_scope::is_granted(view, account, &client, &granted.scopes)?;
         for attempt in 0..ATTEMPTS {
             let code = draw_code()?;
@@ -94,7 +102,10 @@ impl App {
                 address: request.origin.address.as_deref().and_then(|address| Label::parse(address).ok()),
             };
             let step = request.step(attempt);
-            let action = Action::OpenId(OpenIdCommand::RequestDevice(new));
+            let action = Action::OpenId(match organization.clone() {
+                Some(organization) => OpenIdCommand::RequestDeviceFor { new, organization },
+                None => OpenIdCommand::RequestDevice(new),
+            });
             match self.execute_as_system_for(account, action, &step).await {
                 Err(Failure::Rejected(Rejection::IdTaken)) => continue,
                 Err(failure) => return Err(failure),
@@ -139,7 +150,7 @@ impl App {
         account: AccountId,
         browser: &Session,
         device: (&DeviceRequest, SecretHash),
-        is_allowed: bool,
+        (is_allowed, organization): (bool, Option<GroupId>),
         request: &Request,
     ) -> Result<(), Failure> {
         let (device, code) = device;
@@ -155,7 +166,10 @@ impl App {
             let step = request.step(1);
             self.execute(&by_browser(account, browser, Action::OpenId(consent), &step), &step).await?;
         }
-        let action = Action::OpenId(OpenIdCommand::DecideDevice { code, is_allowed });
+        let action = Action::OpenId(match organization.filter(|_| is_allowed) {
+            Some(organization) => OpenIdCommand::AllowDeviceIn { code, organization },
+            None => OpenIdCommand::DecideDevice { code, is_allowed },
+        });
         self.execute(&by_browser(account, browser, action, request), request).await.map(drop)
     }
 
@@ -176,8 +190,18 @@ impl App {
         let Some(device) = device::find(view, account, &token::hash(&code.user_code), self.now(view))? else {
             return no("expired_token", "The device code has expired: request a new one.");
         };
+        let allowed = |browser, organization| {
+            Ok(Polled::Allowed(Allowed {
+                session: code.session,
+                browser,
+                expires_at: device.asked_at.plus(DEVICE_LIFETIME),
+                scopes: device.scopes,
+                resources: device.resources,
+                organization,
+            }))
+        };
         match device.answer {
-            DeviceAnswer::Awaited => {
+            DeviceAnswer::Awaited | DeviceAnswer::AwaitedFor { .. } => {
                 let (now, id) = (self.now(view), code.session.to_string());
                 // A little less than the interval that devices are told, for devices whose clock runs fast. It does not grow:
                 // the device itself adds five seconds each time (RFC 8628, section 3.5).
@@ -188,13 +212,8 @@ impl App {
                 }
             }
             DeviceAnswer::Refused => no("access_denied", "The user denied the request."),
-            DeviceAnswer::Allowed { browser } => Ok(Polled::Allowed(Allowed {
-                session: code.session,
-                browser,
-                expires_at: device.asked_at.plus(DEVICE_LIFETIME),
-                scopes: device.scopes,
-                resources: device.resources,
-            })),
+            DeviceAnswer::Allowed { browser } => allowed(browser, None),
+            DeviceAnswer::AllowedIn { browser, organization } => allowed(browser, Some(organization)),
         }
     }
 }

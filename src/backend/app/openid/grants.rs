@@ -24,6 +24,7 @@ use crate::domain::openid::requested_claims::RequestedClaims;
 use crate::domain::openid::resource::resource_key;
 use crate::domain::openid::session::{CODE_LIFETIME, ClientSession, Redemption};
 use crate::domain::openid::{profile, realm};
+use crate::domain::organization::Opening;
 use crate::domain::session::{self, NewRefresh, Refresh, Session};
 use crate::domain::{AccountId, Action, Label, Rejection, level};
 use crate::secret::Secret;
@@ -269,6 +270,7 @@ impl App {
             scopes: code.scopes,
             resources: code.resources,
             expires_at: code.issued_at.plus(CODE_LIFETIME),
+            organization: code.organization,
         };
         let refresh = may_refresh(client).then(|| Mint::random().refresh_token()).transpose()?;
         let redirect_uri = RedirectUri::try_from(code.redirect_uri).ok();
@@ -321,7 +323,7 @@ impl App {
         };
         Box::pin(self.note_issuer(view, account, client, &redemption, request)).await?;
         Box::pin(self.note_claims(account, claims, &redemption, request)).await?;
-        let action = Action::OpenId(OpenIdCommand::RedeemCode(redemption));
+        let action = Opening::Code(redemption).into_action(allowed.organization);
         let done = self.execute_as_system_for(account, action, request).await;
         let opened = done.and_then(|done| opened(&done, account).map(|session| (done, session)));
         let (done, session) = match opened {

@@ -93,7 +93,7 @@ impl<'k> Keycloak<'k> {
         token.scope = self.with_scopes(&token.scope);
 
         if let Principal::User(_) = principal {
-            token.mapped = claims::of(view, account, self.client, principal, &token.scope)?;
+            token.mapped.extend(claims::of(view, account, self.client, principal, &token.scope)?);
             if let Some(Value::String(sub)) = token.mapped.remove("sub") {
                 token.sub = sub;
             }

@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 
 use super::claims::{display_name, unclaimed_email};
 use super::lists::{json_bytes, room_beside, shared_group_names};
+use super::membership::Membership;
 use super::request::MAX_NONCE_BYTES;
 use super::token::{AccessClaims, Audience};
 use crate::app::Failure;
@@ -44,18 +45,23 @@ impl Subject<'_> {
         client: &ClientId,
         destination: Destination,
         access: &AccessClaims,
+        membership: Option<&Membership>,
     ) -> Result<Mapped, Failure> {
         let entries = mapping::for_destination(self.view, self.account, client, destination)?;
-        self.evaluate(entries.iter().map(|entry| (client, entry)), access)
+        self.evaluate(entries.iter().map(|entry| (client, entry)), access, membership)
     }
 
     /// The claims that the API in the audience has mapped. A token for several APIs gets none: they would take each other's claims
     /// for their own.
-    pub(super) fn mapped_for_audience(&self, access: &AccessClaims) -> Result<Mapped, Failure> {
+    pub(super) fn mapped_for_audience(
+        &self,
+        access: &AccessClaims,
+        membership: Option<&Membership>,
+    ) -> Result<Mapped, Failure> {
         match &access.aud {
             Audience::One(resource) if *resource != access.iss => {
                 let entries = mapping::for_resource(self.view, self.account, resource)?;
-                self.evaluate(entries.iter().map(|(owner, entry)| (owner, entry)), access)
+                self.evaluate(entries.iter().map(|(owner, entry)| (owner, entry)), access, membership)
             }
             Audience::One(_) | Audience::Several(_) => Ok(Mapped::default()),
         }
@@ -65,16 +71,19 @@ impl Subject<'_> {
         &self,
         entries: impl Iterator<Item = (&'m ClientId, &'m Mapping)>,
         access: &AccessClaims,
+        membership: Option<&Membership>,
     ) -> Result<Mapped, Failure> {
         let mut by_name: BTreeMap<&str, (bool, Vec<Value>)> = BTreeMap::new();
         for (client, entry) in entries {
             let (is_list, values) = by_name.entry(entry.name.as_str()).or_default();
             *is_list |= entry.is_list;
             if self.meets_conditions(entry)? {
-                values.extend(
+                let value = if let Source::Organization(field) = &entry.source {
+                    membership.and_then(|own| own.value(field))
+                } else {
                     self.value(client, &entry.source, access.amr.as_deref())?
-                        .filter(|value| !value.is_null()),
-                );
+                };
+                values.extend(value.filter(|value| !value.is_null()));
             }
         }
         let names = by_name.keys().map(ToString::to_string).collect();
@@ -125,6 +134,8 @@ impl Subject<'_> {
                 Some(effective::roles_of(view, account, principal)?.iter().map(ToString::to_string).collect())
             }
             Source::Amr => amr.map(Value::from),
+            // Only a session has one: see `Membership::value`.
+            Source::Organization(_) => None,
         })
     }
 
@@ -179,8 +190,13 @@ impl Mapped {
 
     /// The same for an access token.
     pub(super) fn add_to_access_token(self, claims: &mut AccessClaims) -> Vec<String> {
+        // An API that maps one of these names has its own meaning for them, which a customer must not choose.
+        if self.names.iter().any(|name| mapping::is_organization_claim(name)) {
+            claims.mapped.retain(|name, _| !mapping::is_organization_claim(name));
+        }
+
         if self.fits_beside(claims) {
-            claims.mapped = self.values;
+            claims.mapped.extend(self.values);
             return Vec::new();
         }
         claims.claims_omitted = true;

@@ -81,7 +81,10 @@ impl App {
         }
         let (id_token, userinfo) = if draft.has_id_token {
             let id_token = id_claims(view, account, &given, &own, &mut draft, "")?;
-            (Some(id_token), Some(userinfo_of(view, account, &client, &session.principal, &draft.access)?))
+            (
+                Some(id_token),
+                Some(userinfo_of(view, account, &client, (&session.principal, None), &draft.access)?),
+            )
         } else {
             (None, None)
         };

@@ -15,6 +15,7 @@ use super::authorize::Code;
 use super::claims::unclaimed_email;
 use super::clients::KnownClient;
 use super::demands::Demands;
+use super::organization::OrganizationRequest;
 use super::request::{AuthorizationRequest, Fault, ResponseMode, Return};
 use super::token::s256;
 use crate::app::tokens::opened;
@@ -29,7 +30,8 @@ use crate::domain::openid::options::{self, SharedGroups};
 use crate::domain::openid::proxy::{self, CALLBACK, Proxy};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::{self as client_session, CODE_LIFETIME, Redemption};
-use crate::domain::openid::{OpenIdCommand, access, legacy_id};
+use crate::domain::openid::{access, legacy_id};
+use crate::domain::organization::Opening;
 use crate::domain::saml::application;
 use crate::domain::session::{self, NewRefresh, Session};
 use crate::domain::{AccountId, Action, Actor, Label, Origin, Principal, Rejection, SessionId, user};
@@ -227,6 +229,7 @@ impl App {
             login_hint: None,
             provider_hint: None,
             demands: Demands::default(),
+            organization: OrganizationRequest::default(),
             subject: None,
             locales: None,
             wants_sign_in: false,
@@ -261,7 +264,7 @@ impl App {
         if verify_slices_are_equal(expected.as_bytes(), challenge(nonce).as_bytes()).is_err() {
             return Ok(None);
         }
-        let action = Action::OpenId(OpenIdCommand::RedeemCode(Redemption {
+        let opening = Opening::Code(Redemption {
             session: code.session,
             client: code.client.clone(),
             browser: code.browser,
@@ -273,7 +276,8 @@ impl App {
             refresh: NewRefresh::None,
             lifetime: site.settings.session,
             access: site.settings.session,
-        }));
+        });
+        let action = opening.into_action(code.organization);
         // Policies judge the address at which the hosted pages have seen the browser.
         let request = &request.clone().sent_from(code.address);
         let done = self.execute_as_system_for(site.account, action, request).await;

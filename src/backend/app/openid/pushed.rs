@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::authorize::REQUEST_LIFETIME_MS;
 use super::clients::ClientProof;
 use super::demands::Demands;
+use super::organization::OrganizationRequest;
 use super::request::{AuthorizationRequest, Fault, OAuthError, Parameters, Refused};
 use crate::app::{App, Failure, Request};
 use crate::auth::mint::{MintKey, NoRandomness};
@@ -30,6 +31,8 @@ struct Pushed {
     provider_hint: Option<String>,
     #[serde(deserialize_with = "sealed_value::appended")]
     demands: Option<Demands>,
+    #[serde(deserialize_with = "sealed_value::appended")]
+    organization: Option<OrganizationRequest>,
 }
 
 /// The `request_uri` of a request. It is valid for `lifetime` after the application has sent the request.
@@ -41,7 +44,14 @@ fn address(
 ) -> Result<String, NoRandomness> {
     let until = authorization.asked_at.plus(lifetime);
     let demands = authorization.demands.unless_empty();
-    let pushed = Pushed { provider_hint: authorization.provider_hint.clone(), authorization, until, demands };
+    let organization = authorization.organization.unless_empty();
+    let pushed = Pushed {
+        provider_hint: authorization.provider_hint.clone(),
+        authorization,
+        until,
+        demands,
+        organization,
+    };
     let sealed = sealed_value::seal(key, Purpose::Pushed, account.as_str(), &pushed)?;
     Ok(format!("{URN}{sealed}"))
 }
@@ -54,6 +64,7 @@ fn opened(key: &MintKey, account: AccountId, uri: &str, now: Timestamp) -> Optio
     (now <= pushed.until).then_some(AuthorizationRequest {
         provider_hint: pushed.provider_hint,
         demands,
+        organization: pushed.organization.unwrap_or_default(),
         ..pushed.authorization
     })
 }

@@ -12,6 +12,7 @@ use super::clients::{KnownClient, with_always_scopes};
 use super::demands::{Demands, SPENT};
 use super::jose;
 use super::keycloak::list_optional_scopes;
+use super::organization::OrganizationRequest;
 use super::pushed;
 use super::realm::is_realm_issuer;
 use crate::app::{App, Failure};
@@ -41,6 +42,8 @@ pub struct Parameters {
     /// The ID of an identity provider. Applications that were written for Keycloak send `kc_idp_hint`.
     pub idp_hint: Option<String>,
     pub kc_idp_hint: Option<String>,
+    /// The ID or the slug of an organization.
+    pub organization: Option<String>,
     pub id_token_hint: Option<String>,
     pub ui_locales: Option<String>,
     pub dpop_jkt: Option<String>,
@@ -111,6 +114,9 @@ pub struct AuthorizationRequest {
     /// Sealed after the request, because other sealed values have fields behind it.
     #[serde(skip)]
     pub demands: Demands,
+    /// Sealed after the demands.
+    #[serde(skip)]
+    pub organization: OrganizationRequest,
 }
 
 /// Why a request is refused.
@@ -242,9 +248,16 @@ impl App {
         };
         let demands =
             Demands::read(view, account, &client, authorization.claims.as_deref(), &granted.scopes)?;
+        let parameter = authorization.organization.as_deref();
+        let requested = match OrganizationRequest::parse_requested(view, account, &client.row.id, parameter)?
+        {
+            Ok(requested) => requested,
+            Err(error) => return refuse(error),
+        };
         match read_rest(authorization, &client, to.clone(), granted, subject, self.now(view)) {
             Ok(mut authorization) => {
                 authorization.demands = demands;
+                authorization.organization.requested = requested;
                 authorization.wants_sign_in |= is_unknown;
                 authorization.wants_consent |= client.always_needs_consent(&authorization.to.uri);
                 Ok(Ok((authorization, client)))
@@ -485,7 +498,9 @@ fn read_rest(
         .filter(|one| !one.is_empty())
         .collect();
     if prompts.iter().any(|one| !PROMPTS.contains(one)) {
-        return invalid("`prompt` must be `none`, or any of `login`, `consent` and `select_account`.");
+        return invalid(
+            "`prompt` must be `none`, or any of `login`, `consent`, `select_account` and `create`.",
+        );
     }
     if prompts.contains(&"none") && prompts.len() > 1 {
         return invalid("`prompt=none` cannot be combined with other values.");
@@ -507,7 +522,7 @@ fn read_rest(
         login_hint: authorization.login_hint,
         subject,
         locales: authorization.ui_locales,
-        wants_sign_in: prompts.contains(&"login") || prompts.contains(&"select_account"),
+        wants_sign_in: ["login", "select_account", "create"].iter().any(|one| prompts.contains(one)),
         wants_consent: prompts.contains(&"consent"),
         is_silent: prompts.contains(&"none"),
         max_age,
@@ -516,6 +531,10 @@ fn read_rest(
         asked_at: now,
         provider_hint: authorization.idp_hint.or(authorization.kc_idp_hint),
         demands: Demands::default(),
+        organization: OrganizationRequest {
+            is_sign_up: prompts.contains(&"create"),
+            ..OrganizationRequest::default()
+        },
     })
 }
 
@@ -529,7 +548,7 @@ fn missing_pkce(client: &KnownClient) -> &'static str {
 }
 
 /// The valid values of `prompt`.
-pub const PROMPTS: [&str; 4] = ["none", "login", "consent", "select_account"];
+pub const PROMPTS: [&str; 5] = ["none", "login", "consent", "select_account", "create"];
 
 fn is_challenge(text: &str) -> bool {
     text.len() == 43 && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))

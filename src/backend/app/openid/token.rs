@@ -16,6 +16,7 @@ use super::jwt_refresh::KeycloakResponse;
 use super::keycloak::{self, Keycloak};
 use super::lists::{Lists, MAX_ROLES_IN_TOKEN};
 use super::mapped::Subject;
+use super::membership::Membership;
 use super::profile::pack_session;
 use super::request::{SCOPES, are_foreign, are_known};
 use super::requested_claims::release;
@@ -203,6 +204,7 @@ pub(super) struct Draft {
     pub(super) omitted: Vec<String>,
     lists: Lists,
     resources: Vec<Label>,
+    membership: Option<Membership>,
 }
 
 /// The default lifetime of access tokens.
@@ -260,8 +262,16 @@ impl App {
         let issuer = self.choose_issuer(view, account, client.is_at_realm)?;
         let (scopes, resources) = narrower.unwrap_or_else(|| (own.scopes.clone(), own.resources.clone()));
         let is_for_api = is_api_session && api_access::has_scope(&scopes);
-        let (scopes, resources) =
-            still_granted(view, account, client, session, &scopes, resources, is_for_api)?;
+        let membership = Membership::of_session(view, account, session, at)?;
+        let (scopes, resources) = still_granted(
+            view,
+            account,
+            client,
+            (session, membership.as_ref()),
+            &scopes,
+            resources,
+            is_for_api,
+        )?;
         let has = |wanted: &str| scopes.iter().any(|scope| scope == wanted);
         let is_user = matches!(session.principal, Principal::User(_));
         let subject = Subject { view, account, principal: &session.principal };
@@ -275,7 +285,7 @@ impl App {
         let expires_at = idle::deadline(view, account, &own.client, session)?
             .map_or(expires_at, |idle| idle.min(expires_at));
         // A lost role sets no bit in a status list.
-        let expires_at = if keycloak.is_some() || is_for_api {
+        let expires_at = if keycloak.is_some() || is_for_api || membership.is_some() {
             // Any group or role may shape these tokens.
             end_date::cap(view, account, &session.principal, expires_at)?
         } else {
@@ -295,7 +305,7 @@ impl App {
             assurance: shown.as_deref().map_or_default(Assurance::of),
             addresses: given.moved_to.unwrap_or(terms.addresses),
             authenticated: Authenticated::At(own.authenticated_at),
-            organization: crate::domain::organization::access::of_session(view, account, session.id)?,
+            organization: membership.as_ref().map(Membership::organization_id),
             via: session.method.via().map(|via| via.provider),
             now: at,
         };
@@ -326,18 +336,19 @@ impl App {
             claims_omitted: false,
             mapped: Map::new(),
         };
+        access.mapped = membership.as_ref().map_or_default(Membership::claims);
         let omitted = if let Some(keycloak) = keycloak {
             keycloak.shape_access_token(&mut access, &usage)?
         } else {
             lists.add_to_access_token(&mut access);
-            subject.mapped_for_audience(&access)?.add_to_access_token(&mut access)
+            subject.mapped_for_audience(&access, membership.as_ref())?.add_to_access_token(&mut access)
         };
         if let Some(end) = find_policy_end(view, account, &usage, &access)? {
             access.exp = access.exp.min(ahead.date(end).seconds());
         }
 
         let has_id_token = has("openid") && is_user && !own.is_delegated;
-        Ok(Draft { access, has_id_token, omitted, lists, resources })
+        Ok(Draft { access, has_id_token, omitted, lists, resources, membership })
     }
 }
 
@@ -387,6 +398,7 @@ pub(super) fn id_claims(
         "sid": own.parent.unwrap_or(session.id), "at_hash": left_half(signed),
     });
     told.extend(of_token.as_object().cloned().unwrap_or_default());
+    told.extend(draft.membership.iter().flat_map(Membership::claims));
     told.extend(given.nonce.clone().map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
     let subject = Subject { view, account, principal: &session.principal };
     let keycloak = Keycloak::of(subject, &client.row.id, &access.scope)?;
@@ -399,7 +411,7 @@ pub(super) fn id_claims(
     if profile::is_fapi(view, account, &client.row) {
         pack_session(&client.row, access.jti, &mut told);
     }
-    let mapped = subject.mapped(&client.row.id, Destination::IdToken, access)?;
+    let mapped = subject.mapped(&client.row.id, Destination::IdToken, access, draft.membership.as_ref())?;
     draft.omitted.extend(mapped.add_to_id_token(&mut told));
     match keycloak {
         _ if client.row.has_small_id_tokens => {}
@@ -414,7 +426,7 @@ pub(super) fn still_granted(
     view: &View,
     account: AccountId,
     client: &KnownClient,
-    session: &Session,
+    (session, membership): (&Session, Option<&Membership>),
     scopes: &[Label],
     resources: Vec<Label>,
     is_for_api: bool,
@@ -437,6 +449,8 @@ pub(super) fn still_granted(
             || optional.iter().any(|one| one.as_str() == scope)
             || (is_for_api && scope == api_access::SCOPE)
             || (is_of_client && authority::holds(view, account, &session.principal, scope)?)
+            || (is_of_client
+                && membership.map_or(Ok(false), |own| own.gives_scope(view, account, &resources, scope))?)
         {
             granted.push(scope.to_owned());
         }

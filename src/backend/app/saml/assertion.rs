@@ -9,21 +9,25 @@ use uuid::Uuid;
 use super::{ServiceProvider, format_uri, new_id, parse, unsigned};
 use crate::app::openid::assurance::{Assurance, methods};
 use crate::app::openid::mapped::Subject;
+use crate::app::openid::membership::Membership;
 use crate::app::openid::request::{AuthorizationRequest, Return};
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::tokens::opened;
 use crate::app::{App, Failure, Permit, Request};
 use crate::auth::mint::Mint;
+use crate::domain::GroupId;
 use crate::domain::access_policy::sessions::terms_of;
 use crate::domain::group::nested;
 use crate::domain::openid::client::ClientId;
+use crate::domain::openid::mapping::Source;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::{self as client_session, Factor};
-use crate::domain::saml::SamlCommand;
+use crate::domain::organization::Opening;
+
 use crate::domain::saml::application::SignedPart;
 use crate::domain::saml::session::{self as saml_session, NameId, SessionIndex, SignIn};
 use crate::domain::session::Session;
-use crate::domain::{Action, Noun, Principal, Rejection, SessionId, UserId, end_date};
+use crate::domain::{Noun, Principal, Rejection, SessionId, UserId, end_date};
 
 /// What an application would be told about a user who has signed in with a password.
 #[derive(Clone, Debug)]
@@ -58,13 +62,18 @@ impl ServiceProvider {
         view: &View,
         principal: &Principal,
         factors: &[Factor],
+        membership: Option<&Membership>,
     ) -> Result<Vec<Attribute>, Failure> {
         let subject = Subject { view, account: self.account, principal };
         let (groups, amr) = (nested::all_groups_of(view, self.account, principal)?, methods(factors));
         let mut attributes = Vec::new();
         for entry in &self.settings.attributes {
             if entry.if_group.is_none_or(|id| groups.contains(id)) {
-                let value = subject.saml_value(&self.client.id, &entry.source, Some(&amr))?;
+                let value = if let Source::Organization(field) = &entry.source {
+                    membership.and_then(|own| own.value(field))
+                } else {
+                    subject.saml_value(&self.client.id, &entry.source, Some(&amr))?
+                };
                 attributes.push(Attribute::new(entry.name.as_str(), value.into_iter().flat_map(texts)));
             }
         }
@@ -104,7 +113,7 @@ impl App {
         &self,
         application: &ServiceProvider,
         authorization: &AuthorizationRequest,
-        browser: &Session,
+        (browser, organization): (&Session, Option<GroupId>),
         request: &Request,
     ) -> Result<Result<Form, Error>, Failure> {
         if let Err(error) = application.audience().and(application.recipient()) {
@@ -119,7 +128,7 @@ impl App {
             acs_url: RedirectUri::try_from(authorization.to.uri.clone())?,
             scopes: authorization.scopes.clone(),
         };
-        let action = Action::Saml(SamlCommand::SignIn(sign_in.clone()));
+        let action = Opening::Saml(sign_in.clone()).into_action(organization);
         let done = self.execute_as_system_for(account, action, request).await?;
         let application =
             ServiceProvider::find(&done.view, account, client)?.ok_or(Rejection::BadCredentials)?;
@@ -145,6 +154,12 @@ impl App {
             attributes: &application.settings.attributes,
         };
         let ends_at = asserted.cap(view, account, &session.principal, ends_at)?;
+        let membership = Membership::of_session(view, account, session, session.opened_at)?;
+        let ends_at = if membership.is_some() {
+            end_date::cap(view, account, &session.principal, ends_at)?
+        } else {
+            ends_at
+        };
         let ends_at = terms_of(view, account, session.id)?.cap(ends_at);
         let assertion = Assertion {
             id: &new_id()?,
@@ -154,7 +169,7 @@ impl App {
             authn_context: class.ok_or(Rejection::BadCredentials)?,
             session_index: &stored.index.to_string(),
             session_not_on_or_after: Some(Time(ahead.date(ends_at).0)),
-            attributes: &application.attributes(view, &session.principal, &factors)?,
+            attributes: &application.attributes(view, &session.principal, &factors, membership.as_ref())?,
         };
         let sign = match application.settings.signs {
             SignedPart::Both => Sign::Both,
@@ -196,7 +211,8 @@ impl App {
         let (settings, now) = (&application.settings, self.saml_now(view));
         let name_id = application.sample_name_id(view, &principal)?.map(|name_id| name_id.value);
         let name_id_format = format_uri(settings.name_id);
-        let attributes = merge_attributes(&application.attributes(view, &principal, &[Factor::Password])?);
+        let attributes =
+            merge_attributes(&application.attributes(view, &principal, &[Factor::Password], None)?);
         let response = Response {
             header: Header { id: "_response", issuer: &application.issuer, now },
             acs_url: settings.acs_urls.first().map_or_default(RedirectUri::as_str),

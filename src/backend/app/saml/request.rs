@@ -9,6 +9,7 @@ use super::{ServiceProvider, format_uri};
 use crate::app::App;
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::demands::Demands;
+use crate::app::openid::organization::OrganizationRequest;
 use crate::app::openid::proxy::SCOPES;
 use crate::app::openid::request::{AuthorizationRequest, ResponseMode, Return};
 use crate::domain::Label;
@@ -148,6 +149,7 @@ impl App {
             login_hint: None,
             provider_hint: None,
             demands: Demands::default(),
+            organization: OrganizationRequest::default(),
             subject: None,
             locales: None,
             wants_sign_in: false,

@@ -33,6 +33,7 @@ pub(super) struct MappingInput {
 }
 
 const ATTRIBUTE: &str = "user_attribute";
+const ORGANIZATION_ATTRIBUTE: &str = "organization_attribute";
 const TEXT: &str = "text";
 const NUMBER: &str = "number";
 const TEXTS: &str = "texts";
@@ -50,6 +51,11 @@ pub(super) const OF_USER: Options = &[
     ("groups", "Groups"),
     ("roles", "Roles"),
     ("amr", "Sign-in methods"),
+    ("organization.id", "Organization ID"),
+    ("organization.slug", "Organization slug"),
+    ("organization.name", "Organization name"),
+    ("organization.roles", "Organization roles"),
+    (ORGANIZATION_ATTRIBUTE, "Organization attribute"),
 ];
 const CLAIM_CONSTANTS: Options =
     &[(TEXT, "Text"), (NUMBER, "Number"), (TEXTS, "List of texts"), ("true", "True"), ("false", "False")];
@@ -73,6 +79,7 @@ impl Row {
         let (icon, source) = match (entry.get("value"), input.from.as_str()) {
             (Some(constant), _) => ("code", format!("Constant {constant}")),
             (None, ATTRIBUTE) => ("user", format!("User attribute {}", input.key)),
+            (None, ORGANIZATION_ATTRIBUTE) => ("building", format!("Organization attribute {}", input.key)),
             (None, "groups") => ("group", "Groups".to_owned()),
             (None, "roles") => ("role", "Roles".to_owned()),
             (None, from) => ("user", find_label(OF_USER, from).unwrap_or(from).to_owned()),
@@ -117,6 +124,9 @@ impl MappingInput {
         } else if let Some(key) = input.from.strip_prefix("attributes.") {
             input.key = key.to_owned();
             ATTRIBUTE.clone_into(&mut input.from);
+        } else if let Some(key) = input.from.strip_prefix("organization.attributes.") {
+            input.key = key.to_owned();
+            ORGANIZATION_ATTRIBUTE.clone_into(&mut input.from);
         }
         input
     }
@@ -180,6 +190,12 @@ impl MappingInput {
     ) -> Result<(&'static str, Value), Errors> {
         let constant = match self.from.as_str() {
             ATTRIBUTE => return Ok(("from", json!(format!("attributes.{}", require("key", &self.key)?)))),
+            ORGANIZATION_ATTRIBUTE => {
+                return Ok((
+                    "from",
+                    json!(format!("organization.attributes.{}", require("key", &self.key)?)),
+                ));
+            }
             "attribute" => {
                 return Ok(("from", json!(format!("attributes.{}", require("value", &self.value)?))));
             }

@@ -506,6 +506,8 @@ impl OpenIdCommand {
             | Self::OpenProgram(_)
             | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
+            | Self::RequestDeviceFor { .. }
+            | Self::AllowDeviceIn { .. }
             | Self::AddSecretOnTerms { .. }
             | Self::UseAssertion { .. }
             | Self::RefreshWithKey { .. }

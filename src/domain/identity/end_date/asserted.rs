@@ -193,7 +193,8 @@ impl UsedGrants {
             | Source::Name
             | Source::GivenName
             | Source::FamilyName
-            | Source::Amr => {}
+            | Source::Amr
+            | Source::Organization(_) => {}
         }
         Ok(())
     }

@@ -88,6 +88,12 @@ pub fn of_client(
     Ok(row.map_or_default(|row| row.value))
 }
 
+/// The clients whose `organizations` is not `off`, ordered by ID.
+pub fn list_clients(rows: &dyn Read, account: AccountId) -> Result<Vec<ClientId>, Rejection> {
+    let all = tables::CLIENT_ORGANIZATIONS.scan(rows, account, &[], None, usize::MAX)?;
+    all.iter().map(|(key, _)| crate::openid::options::parse_client_key(key)).collect()
+}
+
 /// The organization of an application's session. It never changes.
 pub fn of_session(
     rows: &dyn Read,

@@ -33,7 +33,7 @@ pub(crate) fn check_action(
             access::of_client(rows, account, client)?.mode != Mode::Off
         }
         // The device's session is judged when it opens. The others only send an email code, or count a wrong one.
-        Action::OpenId(OpenIdCommand::DecideDevice { .. })
+        Action::OpenId(OpenIdCommand::DecideDevice { .. } | OpenIdCommand::AllowDeviceIn { .. })
         | Action::Link(LinkCommand::AskStepUpCode { .. } | LinkCommand::RefuseCode { .. })
         // This requires one of the user's own factors.
         | Action::Factor(FactorCommand::RememberDevice { .. }) => true,

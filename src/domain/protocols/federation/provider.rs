@@ -320,6 +320,11 @@ pub fn list_all(
     Ok(page.into_iter().map(|(_, row)| row).collect())
 }
 
+/// Whether any organization has a provider.
+pub fn has_any_of_organizations(rows: &dyn Read, account: AccountId) -> bool {
+    tables::PROVIDER.count(rows, account, &[ORGANIZATION_MARK as u8], 1) > 0
+}
+
 pub(crate) fn list_of_organization(
     rows: &dyn Read,
     account: AccountId,

@@ -13,6 +13,7 @@ use crate::{
     AccountId, Context, Label, Lifetime, Noun, Read, Rejection, Reply, SecretHash, SessionId, Timestamp,
     session as sessions,
 };
+use crate::{GroupId, organization};
 
 /// A pending or answered device request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +29,7 @@ pub struct DeviceRequest {
 }
 
 /// The user's decision. New variants go at the end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeviceAnswer {
     /// The user has not decided yet.
     Awaited,
@@ -37,6 +38,30 @@ pub enum DeviceAnswer {
     Allowed {
         browser: SessionId,
     },
+    /// Like `Awaited`, for a device that has requested the organization with this ID or slug.
+    AwaitedFor {
+        organization: Label,
+    },
+    /// Like `Allowed`, with a session for this organization.
+    AllowedIn {
+        browser: SessionId,
+        organization: GroupId,
+    },
+}
+
+impl DeviceAnswer {
+    pub const fn is_awaited(&self) -> bool {
+        matches!(self, Self::Awaited | Self::AwaitedFor { .. })
+    }
+
+    /// The browser session that has allowed the device.
+    pub const fn allowed_by(&self) -> Option<SessionId> {
+        if let Self::Allowed { browser } | Self::AllowedIn { browser, .. } = self {
+            Some(*browser)
+        } else {
+            None
+        }
+    }
 }
 
 /// The data of a new request.
@@ -85,7 +110,11 @@ pub fn find(
     Ok(found.filter(|request| now < request.asked_at.plus(DEVICE_LIFETIME)))
 }
 
-pub(super) fn request(context: &mut Context<'_>, new: &NewDeviceRequest) -> Result<Reply, Rejection> {
+pub(super) fn request(
+    context: &mut Context<'_>,
+    new: &NewDeviceRequest,
+    organization: Option<&Label>,
+) -> Result<Reply, Rejection> {
     client::enabled(context.rows, context.account, &new.client)?;
     if find(context.rows, context.account, &new.code, context.at)?.is_some() {
         return Err(Rejection::IdTaken);
@@ -104,7 +133,9 @@ pub(super) fn request(context: &mut Context<'_>, new: &NewDeviceRequest) -> Resu
         resources: new.resources.clone(),
         address: new.address.clone(),
         asked_at: context.at,
-        answer: DeviceAnswer::Awaited,
+        answer: organization
+            .cloned()
+            .map_or(DeviceAnswer::Awaited, |organization| DeviceAnswer::AwaitedFor { organization }),
     };
     tables::DEVICE.put(context.rows, context.account, new.code.as_bytes(), &request)?;
     Ok(Reply::Done)
@@ -114,6 +145,7 @@ pub(super) fn decide(
     context: &mut Context<'_>,
     code: &SecretHash,
     is_allowed: bool,
+    organization: Option<GroupId>,
 ) -> Result<Reply, Rejection> {
     let (_, browser) = signed_in(context)?;
     let session = sessions::live(context.rows, context.account, browser, context.at)?.session;
@@ -122,8 +154,14 @@ pub(super) fn decide(
     }
     let found = find(context.rows, context.account, code, context.at)?;
     let mut request = found.ok_or(Rejection::NotFound(Noun::DeviceRequest))?;
-    if request.answer != DeviceAnswer::Awaited {
+    if !request.answer.is_awaited() {
         return Ok(Reply::Changed(false));
+    }
+    if let (true, DeviceAnswer::AwaitedFor { organization: requested }) = (is_allowed, &request.answer) {
+        let found = organization::resolve(context.rows, context.account, requested.as_str())?;
+        if found.is_none_or(|row| Some(row.value.id) != organization) {
+            return Err(Rejection::NotFound(Noun::Organization));
+        }
     }
     if is_allowed
         && request.is_for_api(context.rows, context.account)?
@@ -134,7 +172,11 @@ pub(super) fn decide(
     if is_allowed {
         note_approval(context, browser, &request.client, request.asked_at.plus(DEVICE_LIFETIME))?;
     }
-    request.answer = if is_allowed { DeviceAnswer::Allowed { browser } } else { DeviceAnswer::Refused };
+    request.answer = match (is_allowed, organization) {
+        (true, Some(organization)) => DeviceAnswer::AllowedIn { browser, organization },
+        (true, None) => DeviceAnswer::Allowed { browser },
+        (false, _) => DeviceAnswer::Refused,
+    };
     tables::DEVICE.put(context.rows, context.account, code.as_bytes(), &request)?;
     Ok(Reply::Changed(true))
 }

@@ -41,6 +41,41 @@ pub enum Source {
     Groups,
     Roles,
     Amr,
+    /// Only for claims and SAML attributes. A session without an organization has no value.
+    Organization(OrganizationField),
+}
+
+/// A value of the organization that the user has signed in to. New variants go at the end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OrganizationField {
+    Id,
+    Slug,
+    Name,
+    /// Those of the user there.
+    Roles,
+    Attribute(Label),
+}
+
+impl OrganizationField {
+    /// Reads a value of `from`, such as `organization.slug`.
+    pub fn parse(text: &str) -> Option<Self> {
+        if let Some(key) = text.strip_prefix("organization.attributes.") {
+            return Label::parse(key).ok().filter(|_| !key.is_empty()).map(Self::Attribute);
+        }
+        [Self::Id, Self::Slug, Self::Name, Self::Roles].into_iter().find(|field| field.name() == text)
+    }
+
+    /// Its value of `from`.
+    pub fn name(&self) -> String {
+        let own = match self {
+            Self::Id => "id",
+            Self::Slug => "slug",
+            Self::Name => "name",
+            Self::Roles => "roles",
+            Self::Attribute(key) => &format!("attributes.{key}"),
+        };
+        format!("organization.{own}")
+    }
 }
 
 /// New variants go at the end.
@@ -91,6 +126,18 @@ pub(super) const RESERVED: [&str; 33] = [
     "_claim_names",
     "_claim_sources",
 ];
+
+/// The claims that are reserved at clients that use organizations.
+pub const ORGANIZATION_CLAIMS: [(&str, OrganizationField); 3] = [
+    ("org_id", OrganizationField::Id),
+    ("org_name", OrganizationField::Slug),
+    ("org_roles", OrganizationField::Roles),
+];
+
+/// Some JSON parsers ignore the case of names.
+pub fn is_organization_claim(name: &str) -> bool {
+    ORGANIZATION_CLAIMS.iter().any(|(own, _)| own.eq_ignore_ascii_case(name))
+}
 
 pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Vec<Mapping>, Rejection> {
     let found = tables::CLIENT_CLAIMS.get(rows, account, client.as_str().as_bytes())?;

@@ -260,6 +260,16 @@ pub enum OpenIdCommand {
         claims: RequestedClaims,
         lifetime: Lifetime,
     },
+    /// Like `RequestDevice`, for the organization with this ID or slug.
+    RequestDeviceFor {
+        new: NewDeviceRequest,
+        organization: Label,
+    },
+    /// The signed-in user approves the device for an organization. The membership is judged when its session opens.
+    AllowDeviceIn {
+        code: SecretHash,
+        organization: crate::GroupId,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -290,6 +300,8 @@ impl Rule for OpenIdCommand {
             Self::SignOutExpired { .. } | Self::SettleLogouts { .. } => {
                 Spec::new(level::CLIENT_SESSIONS, Callers::System)
             }
+            Self::RequestDeviceFor { .. } => Spec::new(level::ORGANIZATIONS, Callers::System),
+            Self::AllowDeviceIn { .. } => Spec::new(level::ORGANIZATIONS, Callers::SignedIn),
             Self::SetRealm { .. } => Spec::new(level::REALM_ISSUERS, Callers::System),
             Self::NoteRealmSignIn { .. } => {
                 Spec::new(level::REALM_ISSUERS, Callers::System).standalone(UNAUDITED).unaudited()
@@ -343,11 +355,13 @@ impl Rule for OpenIdCommand {
             | Self::SetRealm { .. }
             | Self::NoteRealmSignIn { .. }
             | Self::NoteClaims { .. }
+            | Self::RequestDeviceFor { .. }
             | Self::RequestDevice(_) => Err(system_only()),
             // These change only the caller's own data.
             Self::SignInBrowser { .. }
             | Self::GiveConsent { .. }
             | Self::Disconnect { .. }
+            | Self::AllowDeviceIn { .. }
             | Self::DecideDevice { .. } => me.act_in_person(),
             Self::RotateKeys { .. } => me.need(permission::WRITE_KEYS),
             Self::ChangeSettings(_) => me.need(permission::WRITE_SETTINGS),
@@ -409,6 +423,8 @@ impl Rule for OpenIdCommand {
             | Self::RecordLogouts { .. }
             | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
+            | Self::RequestDeviceFor { .. }
+            | Self::AllowDeviceIn { .. }
             | Self::KeepAlive { .. }
             | Self::DeleteFederatedCredential { .. }
             | Self::OpenWorkload { .. }
@@ -444,6 +460,8 @@ impl Rule for OpenIdCommand {
             | Self::ForgetNotices { .. }
             | Self::RequestDevice(_)
             | Self::DecideDevice { .. }
+            | Self::RequestDeviceFor { .. }
+            | Self::AllowDeviceIn { .. }
             | Self::AddSecretOnTerms { .. }
             | Self::Withdraw { .. }
             | Self::UseAssertion { .. }
@@ -500,8 +518,12 @@ impl Rule for OpenIdCommand {
             Self::ConfirmProgram(grant) => optimistic::confirm(context, grant),
             Self::VoidTokens { session, until } => session::void(context, *session, *until),
             Self::ForgetNotices { notices } => Ok(notice::forget(context, notices)),
-            Self::RequestDevice(new) => device::request(context, new),
-            Self::DecideDevice { code, is_allowed } => device::decide(context, code, *is_allowed),
+            Self::RequestDevice(new) => device::request(context, new, None),
+            Self::RequestDeviceFor { new, organization } => device::request(context, new, Some(organization)),
+            Self::DecideDevice { code, is_allowed } => device::decide(context, code, *is_allowed, None),
+            Self::AllowDeviceIn { code, organization } => {
+                device::decide(context, code, true, Some(*organization))
+            }
             Self::UseAssertion { id, expires_at } => assertion::consume(context, id, *expires_at),
             Self::RefreshWithKey { succession, key } => session::refresh_with_key(context, succession, key),
             Self::SignOutExpired { user, browser } => {
@@ -579,7 +601,10 @@ impl Rule for OpenIdCommand {
             | Self::NoteRealmSignIn { .. }
             | Self::NoteClaims { .. }
             | Self::ContinueRevocation => ("", String::new()),
-            Self::RequestDevice(new) => ("client.request-device", of_client(&new.client)),
+            Self::RequestDevice(new) | Self::RequestDeviceFor { new, .. } => {
+                ("client.request-device", of_client(&new.client))
+            }
+            Self::AllowDeviceIn { .. } => ("client.decide-device", "allowed".to_owned()),
             Self::DecideDevice { is_allowed, .. } => {
                 ("client.decide-device", if *is_allowed { "allowed" } else { "refused" }.to_owned())
             }

@@ -22,6 +22,7 @@ use crate::authority::{Me, permission};
 use crate::compatibility::WITHHOLDS_SCOPES;
 use crate::ldap::posix::values::{self as posix, IdRanges};
 use crate::ldap::{self, Ldap, LdapChanges};
+use crate::organization::access::{self as organizations, ClientSettings, Mode};
 use crate::rows::tables;
 use crate::saml::application::{self as saml, Saml, SamlSetting};
 use crate::{
@@ -62,6 +63,7 @@ pub struct Options {
     pub revokes_on_lost_claims: bool,
     /// See [`keeps_no_accounts`].
     pub keeps_no_accounts: bool,
+    pub organizations: ClientSettings,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -126,6 +128,21 @@ pub enum ClientOption {
     RevokesOnLostClaims(bool),
     IdRanges(Option<IdRanges>),
     KeepsNoAccounts(bool),
+    /// [`Mode::Off`] also ends the sign-up.
+    Organizations(Mode),
+    OrganizationSignUp(bool),
+}
+
+impl ClientOption {
+    /// Whether only nodes that know organizations can read it.
+    pub(super) fn names_organizations(&self) -> bool {
+        let is_new = |source: &mapping::Source| matches!(source, mapping::Source::Organization(_));
+        let has_new = |setting: &SamlSetting| matches!(setting, SamlSetting::Attributes(all) if all.iter().any(|one| is_new(&one.source)));
+
+        matches!(self, Self::Organizations(_) | Self::OrganizationSignUp(_))
+            || matches!(self, Self::Claims(claims) if claims.iter().any(|claim| is_new(&claim.source)))
+            || matches!(self, Self::Saml(Some(settings)) if settings.iter().any(has_new))
+    }
 }
 
 impl Options {
@@ -180,6 +197,9 @@ impl Options {
             ClientOption::WithholdsScopes(does) => self.withholds_scopes = does,
             ClientOption::RevokesOnLostClaims(does) => self.revokes_on_lost_claims = does,
             ClientOption::KeepsNoAccounts(is_so) => self.keeps_no_accounts = is_so,
+            ClientOption::Organizations(Mode::Off) => self.organizations = ClientSettings::default(),
+            ClientOption::Organizations(mode) => self.organizations.mode = mode,
+            ClientOption::OrganizationSignUp(is_allowed) => self.organizations.allows_sign_up = is_allowed,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
@@ -242,6 +262,8 @@ impl Options {
             || self.prefixes.is_wider_than(&before.prefixes)
             || (self.api_access.is_some() && self.api_access != before.api_access)
             || (self.integration.allows_http && !before.integration.allows_http)
+            || self.organizations.mode != before.organizations.mode
+            || (self.organizations.allows_sign_up && !before.organizations.allows_sign_up)
     }
 
     fn shares_all_by_default(&self) -> bool {
@@ -336,7 +358,37 @@ impl Options {
         if self.id_ranges.is_some() && !self.ldap.is_some_and(|ldap| ldap.has_posix) {
             return Err(Rejection::invalid("ldap.user_attributes", "requires `ldap.posix`"));
         }
-        self.id_ranges.iter().try_for_each(IdRanges::check)
+        self.id_ranges.iter().try_for_each(IdRanges::check)?;
+        self.check_organizations()
+    }
+
+    fn check_organizations(&self) -> Result<(), Rejection> {
+        let ClientSettings { mode, allows_sign_up } = self.organizations;
+        if mode == Mode::Off {
+            let rule = "requires `organizations` to be `optional` or `required`";
+            return if allows_sign_up {
+                Err(Rejection::invalid("organization_sign_up", rule))
+            } else {
+                Ok(())
+            };
+        }
+        if mode == Mode::Required && self.ldap.is_some() {
+            return Err(Rejection::invalid(
+                "organizations",
+                "cannot be `required` with `ldap`: a bind names no organization",
+            ));
+        }
+
+        let mapped = self.claims.iter().map(|claim| claim.name.to_string());
+        let mut names = mapped.chain(self.keycloak_extras.claims().map(keycloak::mapper::MappedClaim::root));
+        match names.find(|name| mapping::is_organization_claim(name)) {
+            Some(name) => {
+                let rule =
+                    format!("`{name}` is reserved while `organizations` is not `off`, and cannot be mapped");
+                Err(Rejection::invalid("claims", &rule))
+            }
+            None => Ok(()),
+        }
     }
 }
 
@@ -365,6 +417,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         withholds_scopes: resource::withholds_scopes(rows, account, client)?,
         revokes_on_lost_claims: claimed::tracks_all(rows, account, client),
         keeps_no_accounts: keeps_no_accounts(rows, account, client),
+        organizations: organizations::of_client(rows, account, client)?,
     })
 }
 
@@ -607,6 +660,7 @@ pub(super) fn store(
         withholds_scopes,
         revokes_on_lost_claims,
         keeps_no_accounts,
+        organizations,
     } = options;
     WITHHOLDS_SCOPES.set(context, client.as_str().as_bytes(), *withholds_scopes)?;
     saml::store(context, client, saml.as_ref())?;
@@ -626,6 +680,7 @@ pub(super) fn store(
     tables::CLIENT_CONTACT.set(rows, account, key, contact_url.as_ref())?;
     tables::CLIENT_TRACKS_CLAIMS.set(rows, account, key, revokes_on_lost_claims.then_some(&()))?;
     tables::CLIENT_NO_ACCOUNTS.set(rows, account, key, keeps_no_accounts.then_some(&()))?;
+    tables::CLIENT_ORGANIZATIONS.set(rows, account, key, unless_default(organizations))?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;

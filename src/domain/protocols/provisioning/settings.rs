@@ -235,6 +235,9 @@ fn check_attributes(attributes: &[AttributeMapping]) -> Result<(), Rejection> {
         if *source == Source::Amr {
             return invalid(&format!("`{name}` cannot come from `amr`, which only a sign-in has"));
         }
+        if matches!(source, Source::Organization(_)) {
+            return invalid(&format!("`{name}` cannot come from an organization, which only a sign-in has"));
+        }
         if MATCHED_BY.contains(&name.as_str()) && !can_identify(source) {
             return invalid(&format!(
                 "`{name}` finds the user's account, so it must come from `id`, `login`, `email` or an attribute"

@@ -140,6 +140,7 @@ pub(super) fn sources() -> Vec<Source> {
         Source::Groups,
         Source::Roles,
         Source::Amr,
+        Source::Organization(crate::openid::mapping::OrganizationField::Attribute(label())),
     ]
 }
 

@@ -114,6 +114,8 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::RevokesOnLostClaims(true),
         ClientOption::IdRanges(Some(super::ldap::id_ranges())),
         ClientOption::KeepsNoAccounts(true),
+        ClientOption::Organizations(crate::organization::access::Mode::Required),
+        ClientOption::OrganizationSignUp(true),
     ]
 }
 

@@ -83,7 +83,19 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
         claims: stored_claims().claims,
         lifetime: Lifetime(300),
     };
-    [first_commands(), super::workloads::commands(), of_realms, vec![note_claims]].concat()
+    let device = NewDeviceRequest {
+        code: secret(),
+        client: client_id(),
+        client_name: label(),
+        scopes: vec![label()],
+        resources: Vec::new(),
+        address: None,
+    };
+    let of_organizations = vec![
+        OpenIdCommand::RequestDeviceFor { new: device, organization: label() },
+        OpenIdCommand::AllowDeviceIn { code: secret(), organization: super::samples::group() },
+    ];
+    [first_commands(), super::workloads::commands(), of_realms, vec![note_claims], of_organizations].concat()
 }
 
 pub(super) fn stored_claims() -> SessionClaims {
@@ -235,7 +247,13 @@ pub(super) fn types() -> Vec<ClientType> {
 }
 
 pub(super) fn answers() -> Vec<DeviceAnswer> {
-    vec![DeviceAnswer::Awaited, DeviceAnswer::Refused, DeviceAnswer::Allowed { browser: browser() }]
+    vec![
+        DeviceAnswer::Awaited,
+        DeviceAnswer::Refused,
+        DeviceAnswer::Allowed { browser: browser() },
+        DeviceAnswer::AwaitedFor { organization: label() },
+        DeviceAnswer::AllowedIn { browser: browser(), organization: super::samples::group() },
+    ]
 }
 
 pub(super) fn factors() -> Vec<Factor> {

@@ -11,7 +11,7 @@ use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::saml::Certificate;
 use crate::domain::saml::application::{Attribute, Binding, NameIdFormat, SamlSetting, SignedPart};
 use crate::http::problem::Problem;
-use crate::native::client_options::claims::{source, source_name};
+use crate::native::client_options::claims::{sign_in_source, source_name};
 use crate::native::client_options::{each, invalid, label};
 use crate::native::references::Names;
 
@@ -58,7 +58,8 @@ keywords! {
 pub(super) struct AttributeBody {
     /// The name of the attribute. All entries of one name become one attribute, which is left out if it has no value.
     name: String,
-    /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`.
+    /// `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`; or
+    /// `organization.` and one of `id`, `slug`, `name`, `roles` and `attributes.KEY`.
     #[serde(skip_serializing_if = "Option::is_none")]
     from: Option<String>,
     /// A constant.
@@ -86,7 +87,7 @@ impl AttributeBody {
     pub(super) fn parse(self, names: Names<'_>) -> Result<Attribute, Problem> {
         const FIELD: &str = "saml.attributes";
         let source = match (self.from, self.value) {
-            (Some(from), None) => source(&from, FIELD)?,
+            (Some(from), None) => sign_in_source(&from, FIELD)?,
             (None, Some(value)) => Source::Value(Value::from(value).to_string()),
             (None, None) | (Some(_), Some(_)) => {
                 return Err(invalid(FIELD, "an entry has either `from` or `value`"));

@@ -15,6 +15,7 @@ use crate::openid::options::{Integration, Options, SharedGroups};
 use crate::openid::prefix::Prefixes;
 use crate::openid::profile::SecurityProfile;
 use crate::openid::proxy::Proxy;
+use crate::organization::access::Mode;
 use crate::provisioning::Provisioning;
 use crate::saml::application::{Attribute, Binding, NameIdFormat, Saml, SignedPart};
 use crate::{GroupId, Label, Lifetime, Principal, Resource, ldap};
@@ -163,6 +164,7 @@ fn of_options(options: &Options) -> Facts {
         withholds_scopes,
         revokes_on_lost_claims,
         keeps_no_accounts,
+        organizations,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -195,6 +197,8 @@ fn of_options(options: &Options) -> Facts {
         .with_flag("withhold_scopes", *withholds_scopes)
         .with_flag("revoke_on_lost_claims", *revokes_on_lost_claims)
         .with_flag("keeps_no_accounts", *keeps_no_accounts)
+        .with_optional("organizations", (organizations.mode != Mode::Off).then(|| organizations.mode.name()))
+        .with_flag("organization_sign_up", organizations.allows_sign_up)
         .with_optional("profile", profile.map(SecurityProfile::name))
         .with_value("contact_url", contact_url.as_ref().map(Value::public_url))
         .with_optional("recipe", recipe.as_ref())
@@ -388,6 +392,7 @@ fn of_source(source: &Source) -> Facts {
         // Some applications expect a shared secret in a claim or a header.
         Source::Value(value) => return Facts::default().with_value("value", Some(Value::withheld(value))),
         Source::Attribute(key) => return Facts::default().with("from", format!("attributes.{key}")),
+        Source::Organization(field) => return Facts::default().with("from", field.name()),
         Source::Id => "id",
         Source::Login => "login",
         Source::Email => "email",
