@@ -404,6 +404,8 @@ fn app_settings(
         limits: config.limits,
         nodes: config.nodes,
         outbound_allow: config.outbound_allow.clone(),
+        organization_outbound_allow: config.organization_outbound_allow.clone(),
+        dns_servers: config.dns_servers.clone(),
         outbound_proxy: config.outbound_proxy.clone(),
         test_copy_allow: config.test_copy_allow.clone(),
         max_feeds: config.max_feeds,

@@ -15,7 +15,7 @@ use crate::{Answer, Api};
 type Documents = fn(&str) -> Vec<Value>;
 
 pub(super) async fn configuration(_: &Api, _: &Call, client: &ScimClient) -> Answer {
-    Ok(reply(StatusCode::OK, &discovery::service_provider_config(&client.base, client.directory.passwords)))
+    Ok(reply(StatusCode::OK, &discovery::service_provider_config(&client.base, client.sets_passwords())))
 }
 
 pub(super) async fn list(_: &Api, call: &Call, client: &ScimClient, documents: Documents) -> Answer {

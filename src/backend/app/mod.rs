@@ -59,6 +59,7 @@ pub mod named_principal;
 pub mod nodes;
 pub mod observer;
 pub mod openid;
+mod organizations;
 pub(crate) mod outbound;
 pub mod passkeys;
 mod password_hashes;
@@ -161,6 +162,10 @@ pub struct Settings {
     pub nodes: Nodes,
     /// The allowed destinations of requests for applications, in addition to public addresses.
     pub outbound_allow: Vec<Destination>,
+    /// The same for the identity providers of organizations.
+    pub organization_outbound_allow: Vec<Destination>,
+    /// Where TXT records are looked up; empty for the servers of the system.
+    pub dns_servers: Vec<std::net::SocketAddr>,
     /// The HTTP proxy for those requests.
     pub outbound_proxy: Option<OutboundProxy>,
     /// The only hosts that a test copy contacts.
@@ -231,6 +236,7 @@ pub struct App {
     source_slots: password_source::Slots,
     ldap_sources: ldap_source::Memory,
     sms_slots: sms::Slots,
+    organization_slots: organizations::RequestSlots,
 }
 
 /// The result of an executed command.
@@ -268,6 +274,7 @@ impl App {
             SigningKey::new(SHARED_KEY, KeyAlgorithm::Hs256, secret)
         });
         let outbound = outbound::Outbound::new(settings.outbound_allow.clone())
+            .with_allowed_for_organizations(settings.organization_outbound_allow.clone())
             .with_isolation(test_copy::Isolation::of(cluster.clone(), &settings.test_copy_allow))
             .with_memory(settings.max_outbound_bytes)
             .with_proxy(settings.outbound_proxy.clone());
@@ -290,6 +297,7 @@ impl App {
             source_slots: password_source::Slots::default(),
             ldap_sources: ldap_source::Memory::default(),
             sms_slots: sms::Slots::default(),
+            organization_slots: organizations::RequestSlots::default(),
             shared_key: shared.transpose()?,
             mint_key: OnceLock::new(),
             issuer_prefix: OnceLock::new(),

@@ -24,6 +24,19 @@ pub(super) fn listening(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(|_| format!("`{text}` is not an IP address with a port, like 127.0.0.1:8080"))
 }
 
+/// Parses the IP address of a DNS server, with or without a port.
+pub(super) fn dns_server(text: &str) -> Result<SocketAddr, String> {
+    text.parse().map(|address| SocketAddr::new(address, 53)).or_else(|_| listening(text))
+}
+
+/// Parses a destination that applies to all accounts.
+pub(super) fn without_account(text: &str) -> Result<super::Destination, String> {
+    if text.contains('=') {
+        return Err(format!("`{text}` names an account, but this setting applies to all accounts"));
+    }
+    text.parse()
+}
+
 /// Parses the host and port where a node listens for peers.
 pub(super) fn peer(text: &str) -> Result<String, String> {
     let port = text.rsplit_once(':').and_then(|(_, port)| port.parse::<u16>().ok());

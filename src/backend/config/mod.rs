@@ -90,6 +90,10 @@ pub struct Config {
     pub trusted_proxies: Vec<IpRange>,
     /// Allowed destinations for requests on behalf of applications, besides public addresses.
     pub outbound_allow: Vec<Destination>,
+    /// The same for the identity providers of organizations.
+    pub organization_outbound_allow: Vec<Destination>,
+    /// Where TXT records are looked up; empty for the servers of the system.
+    pub dns_servers: Vec<SocketAddr>,
     /// The HTTP proxy for those requests; without one, the node connects directly.
     pub outbound_proxy: Option<OutboundProxy>,
     /// The only hosts that a test copy contacts.

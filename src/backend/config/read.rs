@@ -58,6 +58,9 @@ pub(super) fn config(values: Values, notices: Vec<String>, aws: AwsVariables) ->
         trusted_proxies: read.list("trusted_proxies", said)?,
         test_copy_allow: read.list("test_copy_allow", str::parse)?,
         outbound_allow: read.list("outbound_allow", str::parse)?,
+        organization_outbound_allow: read
+            .list("organization_outbound_allow", super::address::without_account)?,
+        dns_servers: read.list("dns_servers", super::address::dns_server)?,
         outbound_proxy: outbound_proxy(&mut read)?,
         tls: http_tls,
         ldap_tls,

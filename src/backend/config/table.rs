@@ -61,7 +61,7 @@ const fn secret(name: &'static str, help: &'static str) -> Setting {
 }
 
 /// All settings.
-pub const SETTINGS: [Setting; 98] = [
+pub const SETTINGS: [Setting; 100] = [
     setting("data_dir", "conclave-data", "directory for the node's data"),
     setting(
         "http_listen",
@@ -155,6 +155,18 @@ pub const SETTINGS: [Setting; 98] = [
         "internal hosts, IP addresses or networks (app.internal, 10.0.0.0/8, ...) that nodes may contact for \
          webhooks, back-channel logout, identity providers, SMS gateways and password sources; ACCOUNT=10.0.0.5 allows one \
          account only; public IP addresses need no entry; default: none",
+    ),
+    setting(
+        "organization_outbound_allow",
+        "",
+        "internal hosts, IP addresses or networks that nodes may contact for the identity providers of organizations, whose \
+         URLs your customers enter; for tests; default: none",
+    ),
+    setting(
+        "dns_servers",
+        "",
+        "IP addresses of the DNS servers (10.0.0.2, 127.0.0.1:5353, ...) at which nodes look up the TXT records of \
+         organizations' domains; default: those in /etc/resolv.conf",
     ),
     setting(
         "outbound_proxy",

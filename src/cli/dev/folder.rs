@@ -170,6 +170,10 @@ impl Folder {
                 ("promote_after".to_owned(), Value::String("0s".to_owned())),
                 // Receivers of webhooks under test run on this machine.
                 ("outbound_allow".to_owned(), Value::Array(THIS_MACHINE.map(Value::from).to_vec())),
+                (
+                    "organization_outbound_allow".to_owned(),
+                    Value::Array(THIS_MACHINE.map(Value::from).to_vec()),
+                ),
             ]);
             table.extend(LIMITS.map(|(name, rate)| (name.to_owned(), Value::String(rate.to_owned()))));
             table.extend(

@@ -78,6 +78,8 @@ impl System {
             limits: config.limits,
             nodes: config.nodes,
             outbound_allow: Vec::new(),
+            organization_outbound_allow: Vec::new(),
+            dns_servers: Vec::new(),
             test_copy_allow: Vec::new(),
             outbound_proxy: None,
             max_feeds: config.max_feeds,

@@ -59,7 +59,7 @@ impl Upstream<'_> {
         let fetch = async {
             let document = self.get("The key set", &metadata.jwks_uri, None).await?;
             Ok((
-                KeySet::parse_cached(&document.json, &self.app.outbound.memory, self.account)?,
+                KeySet::parse_cached(&document.json, &self.app.outbound.memory, self.payer())?,
                 document.max_age,
             ))
         };

@@ -56,7 +56,7 @@ impl App {
             }
             Protocol::Saml(saml) => {
                 let binding = options::of(&self.cluster.view(), account, provider.uid)?.sso_binding;
-                self.test_saml(account, saml, binding).await
+                self.test_saml(account, provider, saml, binding).await
             }
         };
         Ok(result.map_err(|fault| fault.detail))

@@ -117,11 +117,27 @@ impl<'u> Upstream<'u> {
                 "The provider is slow: {SLOTS} sign-ins are already waiting for it."
             )));
         };
+        if let Some(organization) = self.provider.id.organization() {
+            let Some(_slots) = self.app.organization_slots.take(self.account, organization) else {
+                return Err(Fault::new("The provider is slow: too many sign-ins are already waiting."));
+            };
+            return self.until_deadline(step).await;
+        }
+
         let Some(_of_account) = self.app.federation.slots.take(self.account) else {
             return Err(Fault::new(format!(
                 "The account's providers are slow: {ACCOUNT_SLOTS} sign-ins are already waiting for them."
             )));
         };
+        self.until_deadline(step).await
+    }
+
+    /// The account whose share of the node's memory holds the responses. Organizations have one of their own.
+    pub(super) fn payer(&self) -> AccountId {
+        if self.provider.id.organization().is_some() { AccountId::CLUSTER } else { self.account }
+    }
+
+    async fn until_deadline<T>(&self, step: impl Future<Output = Result<T, Fault>>) -> Result<T, Fault> {
         let done = timeout_at(self.deadline, step).await;
         done.unwrap_or_else(|_| Err(Fault::new("The provider did not respond in time.")))
     }
@@ -155,7 +171,7 @@ impl<'u> Upstream<'u> {
     /// Counts the header and the claims of a JWT, which Base64 hides in a response.
     pub(super) fn reserve_for_token(&self, token: &str) -> Result<(), Fault> {
         for part in token.split('.').take(2) {
-            let mut memory = self.app.outbound.memory.open(self.account);
+            let mut memory = self.app.outbound.memory.open(self.payer());
             let resized = memory.resize_for_json(&URL_SAFE_NO_PAD.decode(part).unwrap_or_default());
             resized.map_err(|why| Fault::new(format!("The ID token could not be read: {why}.")))?;
             self.keep(memory);
@@ -169,8 +185,12 @@ impl<'u> Upstream<'u> {
 
     async fn fetch(&self, what: &str, request: OutboundRequest<'_>) -> Result<Fetched, Fault> {
         let named_by = self.named_by(request.url);
-        let fetched =
-            self.app.outbound.request(OutboundRequest { named_by, timeout: REQUEST_TIMEOUT, ..request });
+        let fetched = self.app.outbound.request(OutboundRequest {
+            account: self.payer(),
+            named_by,
+            timeout: REQUEST_TIMEOUT,
+            ..request
+        });
         fetched.await.map_err(|error| match error {
             NotFetched::NotPublic { host, .. } if named_by == NamedBy::Stranger => {
                 Fault::new(format!("{what} is on the internal host {host}, which is not the issuer's host."))
@@ -215,6 +235,10 @@ impl<'u> Upstream<'u> {
 
     /// An administrator has entered only the issuer and the API URL. Other hosts are the provider's choice.
     fn named_by(&self, url: &str) -> NamedBy {
+        if self.provider.id.organization().is_some() {
+            return NamedBy::Organization;
+        }
+
         let host = |url: &str| Some(url.parse::<Uri>().ok()?.host()?.to_ascii_lowercase());
         let mut entered = [Some(self.issuer()), self.api_url()].into_iter().flatten();
         if entered.any(|entered| host(entered) == host(url)) {

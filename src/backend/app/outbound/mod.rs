@@ -64,6 +64,7 @@ type HttpConnection = http1::Connection<TokioIo<Box<dyn Stream>>, Full<Bytes>>;
 /// Sends requests to the destinations that the operator allows.
 pub(super) struct Outbound {
     allowed: Vec<Destination>,
+    allowed_for_organizations: Vec<Destination>,
     proxy: Option<OutboundProxy>,
     resolve: Resolve,
     tls: OnceLock<Arc<ClientConfig>>,
@@ -77,6 +78,8 @@ pub(super) enum NamedBy {
     /// Also allows the hosts of the operator's own network that the settings list.
     Administrator,
     Stranger,
+    /// A customer of the account. Only `organization_outbound_allow` lets it reach an internal host.
+    Organization,
 }
 
 /// A response.
@@ -150,12 +153,17 @@ impl Outbound {
         };
         Self {
             allowed,
+            allowed_for_organizations: Vec::new(),
             proxy: None,
             resolve,
             tls: OnceLock::new(),
             memory: ResponseMemory::default(),
             isolation: Isolation::default(),
         }
+    }
+
+    pub(super) fn with_allowed_for_organizations(self, allowed_for_organizations: Vec<Destination>) -> Self {
+        Self { allowed_for_organizations, ..self }
     }
 
     pub(super) fn with_isolation(self, isolation: Isolation) -> Self {
@@ -292,13 +300,29 @@ impl Outbound {
                 && (!target.must_be_loopback() || address.to_canonical().is_loopback())
         };
         match addresses.iter().find(|address| !may_ask(address.ip())) {
+            // A customer must not learn the operator's names and addresses.
+            Some(_) if by == NamedBy::Organization => {
+                Err(io::Error::other(format!("{host} is not a public host")).into())
+            }
             Some(inner) => Err(NotFetched::NotPublic { host: host.to_owned(), address: inner.ip() }),
             None => Ok(()),
         }
     }
 
     fn may_ask(&self, target: &Target, address: IpAddr, by: NamedBy) -> bool {
-        is_public(address) || (by == NamedBy::Administrator && self.is_listed(target, address))
+        is_public(address)
+            || self
+                .list_allowed(by)
+                .iter()
+                .any(|entry| entry.allows(target.account(), target.host(), address))
+    }
+
+    fn list_allowed(&self, by: NamedBy) -> &[Destination] {
+        match by {
+            NamedBy::Administrator => &self.allowed,
+            NamedBy::Stranger => &[],
+            NamedBy::Organization => &self.allowed_for_organizations,
+        }
     }
 
     fn is_listed(&self, target: &Target, address: IpAddr) -> bool {

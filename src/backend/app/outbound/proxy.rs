@@ -92,9 +92,8 @@ impl Outbound {
             return Err(ProxyError::Unresolved(host.to_owned()));
         }
 
-        let is_listed = self.allowed.iter().any(|entry| entry.allows_name(target.account(), host));
-        let is_allowed =
-            (by == NamedBy::Administrator && is_listed) || (!target.is_plain && is_public_name(host));
+        let is_listed = self.list_allowed(by).iter().any(|entry| entry.allows_name(target.account(), host));
+        let is_allowed = is_listed || (!target.is_plain && is_public_name(host));
         if is_allowed { Ok(()) } else { Err(ProxyError::InternalName(host.to_owned())) }
     }
 

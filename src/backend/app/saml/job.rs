@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use tokio::task::yield_now;
 use tokio::time::{Instant, sleep};
 
@@ -65,9 +66,24 @@ impl App {
                 self.refresh_saml_certificates(&application).await;
             }
         }
-        let providers = provider::list(&self.cluster.view(), account)?;
-        for row in providers.iter().filter(|row| row.value.is_enabled) {
-            self.refresh_provider_certificates(account, &row.value).await;
+        self.refresh_all_provider_certificates(account).await
+    }
+
+    /// Several at once, so that the slow servers of a few organizations do not hold back the rest for hours.
+    async fn refresh_all_provider_certificates(&self, account: AccountId) -> Result<(), Failure> {
+        const AT_ONCE: usize = 16;
+
+        let mut after = None;
+        while self.cluster.is_leader() {
+            let page = provider::list_all(&self.cluster.view(), account, after.as_ref(), AT_ONCE)?;
+            after = page.last().map(|row| row.value.id.clone());
+            if after.is_none() {
+                break;
+            }
+
+            let enabled = page.iter().filter(|row| row.value.is_enabled);
+            join_all(enabled.map(|row| self.refresh_provider_certificates(account, &row.value))).await;
+            yield_now().await;
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use conclave_saml::{Endpoint, MAX_XML_BYTES};
 use hyper::header::ACCEPT;
 
 use super::{ServiceProvider, format_uri, parse};
-use crate::app::outbound::OutboundRequest;
+use crate::app::outbound::{NamedBy, OutboundRequest};
 use crate::app::{App, Failure, Request};
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::saml::application::Refresh;
@@ -48,13 +48,34 @@ impl App {
         url: &str,
         field: &str,
     ) -> Result<String, Failure> {
+        self.fetch_metadata(OutboundRequest::get(account, url), field).await
+    }
+
+    /// The same for a URL of an organization's provider.
+    pub async fn fetch_organization_metadata(
+        &self,
+        account: AccountId,
+        url: &str,
+        field: &str,
+    ) -> Result<String, Failure> {
+        let Some(_slot) = self.organization_slots.take_shared(account) else {
+            return Err(Failure::Busy { retry_after: FETCH_TIMEOUT });
+        };
+        let request = OutboundRequest {
+            named_by: NamedBy::Organization,
+            ..OutboundRequest::get(AccountId::CLUSTER, url)
+        };
+        self.fetch_metadata(request, field).await
+    }
+
+    async fn fetch_metadata(&self, request: OutboundRequest<'_>, field: &str) -> Result<String, Failure> {
         let invalid =
             |why: &str| Failure::from(Rejection::invalid(field, &format!("cannot read the metadata: {why}")));
         let request = OutboundRequest {
             headers: vec![(ACCEPT, format!("{MEDIA_TYPE}, */*"))],
             max_bytes: MAX_XML_BYTES,
             timeout: FETCH_TIMEOUT,
-            ..OutboundRequest::get(account, url)
+            ..request
         };
         let fetched = self.outbound.request(request).await.map_err(|error| invalid(&error.to_string()))?;
         match fetched.status {

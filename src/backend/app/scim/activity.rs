@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::ScimClient;
+use super::scope::Scope;
 use crate::app::App;
 use crate::domain::directory::DirectoryCommand;
 use crate::domain::{AccountId, Action, Lifetime, ServiceId};
@@ -14,7 +15,8 @@ const BETWEEN_ERRORS: Lifetime = Lifetime::from_secs(5);
 impl App {
     /// Reports a request in the background. `error` must have no personal data.
     pub fn note_scim_request(self: &Arc<Self>, client: &ScimClient, error: Option<String>) {
-        let (account, directory, now) = (client.account, client.directory.id, self.now(&client.view));
+        let Scope::Account(own) = &client.scope else { return };
+        let (account, directory, now) = (client.account, own.id, self.now(&client.view));
         let key = (directory, error.is_some());
         let pause = if error.is_some() { BETWEEN_ERRORS } else { BETWEEN_REQUESTS };
         if self.scim.reported.get(key).is_some_and(|last| now < last.plus(pause)) {
@@ -27,7 +29,9 @@ impl App {
 
     /// Reports what a successful request has left out. The client does not learn that, so no such report is skipped.
     pub(super) async fn report_left_out(&self, client: &ScimClient, text: String) {
-        self.report_activity(client.account, client.directory.id, Some(text)).await;
+        if let Scope::Account(own) = &client.scope {
+            self.report_activity(client.account, own.id, Some(text)).await;
+        }
     }
 
     async fn report_activity(&self, account: AccountId, directory: ServiceId, error: Option<String>) {

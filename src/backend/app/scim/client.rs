@@ -6,10 +6,10 @@ use conclave_cluster::state::View;
 use conclave_scim::ResourceType;
 use uuid::Uuid;
 
+use super::scope::Scope;
 use crate::app::{App, Failure, Request};
 use crate::auth::token;
-use crate::domain::directory::{self, Directory};
-use crate::domain::{AccountId, Actor, GroupId, Noun, Rejection, UserId};
+use crate::domain::{AccountId, Actor, GroupId, Rejection, UserId, directory, organization};
 use crate::leader::Gate;
 use crate::replica::Consistency;
 
@@ -17,7 +17,7 @@ use crate::replica::Consistency;
 #[derive(Clone, Debug)]
 pub struct ScimClient {
     pub account: AccountId,
-    pub directory: Directory,
+    pub(super) scope: Scope,
     pub actor: Actor,
     /// The base URL.
     pub base: String,
@@ -30,11 +30,11 @@ impl App {
     /// Only wrong keys count against the limit of their source: all tenants of Entra share its IP addresses.
     pub async fn scim_client(&self, token: &str, request: &Request) -> Result<ScimClient, Failure> {
         let view = self.view(Consistency::Linearizable, request.deadline).await?;
-        let Some((account, directory, actor)) = self.directory_of(&view, token)? else {
+        let Some((account, scope, actor)) = self.directory_of(&view, token)? else {
             self.admit(Gate::Service, None, request).await?;
             return Err(Rejection::Unauthenticated.into());
         };
-        Ok(ScimClient { account, directory, actor, base: self.directory_url(&view)?, view })
+        Ok(ScimClient { account, scope, actor, base: self.directory_url(&view)?, view })
     }
 
     /// Whether this node's own rows, which may be behind, have a directory with this token. It authorizes nothing.
@@ -42,15 +42,17 @@ impl App {
         self.directory_of(&self.cluster.view(), token).is_ok_and(|found| found.is_some())
     }
 
-    fn directory_of(
-        &self,
-        view: &View,
-        token: &str,
-    ) -> Result<Option<(AccountId, Directory, Actor)>, Rejection> {
+    fn directory_of(&self, view: &View, token: &str) -> Result<Option<(AccountId, Scope, Actor)>, Rejection> {
         let Some((account, key)) = token.split_once('.') else { return Ok(None) };
         let Ok(account) = AccountId::parse(account) else { return Ok(None) };
-        let found = directory::authenticate(view, account, &token::hash(key), self.now(view))?;
-        Ok(found.map(|(directory, actor)| (account, directory, actor)))
+        let (key, now) = (token::hash(key), self.now(view));
+        if let Some((directory, actor)) = directory::authenticate(view, account, &key, now)? {
+            return Ok(Some((account, Scope::Account(directory), actor)));
+        }
+
+        let found = organization::scim::authenticate(view, account, &key, now)?;
+        Ok(found
+            .map(|client| (account, Scope::Organization { id: client.organization, key }, Actor::Anonymous)))
     }
 }
 
@@ -61,15 +63,5 @@ impl ScimClient {
             ResourceType::User => self.user(UserId::new(id))?.revision,
             ResourceType::Group => self.group(GroupId::new(id))?.revision,
         })
-    }
-
-    pub(super) fn user(&self, id: UserId) -> Result<directory::users::UserView, Rejection> {
-        directory::users::find(&self.view, self.account, self.directory.id, id)?
-            .ok_or(Rejection::NotFound(Noun::User))
-    }
-
-    pub(super) fn group(&self, id: GroupId) -> Result<directory::groups::GroupView, Rejection> {
-        directory::groups::find(&self.view, self.account, self.directory.id, id)?
-            .ok_or(Rejection::NotFound(Noun::Group))
     }
 }

@@ -9,6 +9,7 @@ mod groups;
 mod members;
 mod offboarding;
 mod reader;
+mod scope;
 mod search;
 mod user_state;
 mod users;

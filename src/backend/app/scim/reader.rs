@@ -169,9 +169,9 @@ impl Reader {
             return Ok(items);
         }
         let mut groups = Vec::new();
-        for group in group::groups_of(view, account, &Principal::User(UserId::new(id)))? {
+        for group in self.client.list_groups_of(UserId::new(id))? {
             if only.as_ref().is_none_or(|only| only.contains(group.uuid()))
-                && let Some(row) = group::find(view, account, group)?
+                && let Some(row) = group::find_any(view, account, group)?
             {
                 let location = self.location(ResourceType::Group, *group.uuid());
                 groups.push(

@@ -9,7 +9,6 @@
 //! after each miss would make a first synchronization quadratic. The work address that it looks for is the one it sends as primary.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 use std::sync::Arc;
 
 use conclave_scim::{ErrorKind, Filter, Index, Query, ResourceType, list_response};
@@ -20,9 +19,7 @@ use super::reader::{MAX_EXAMINED, Reader, too_many};
 use super::{ScimClient, ScimFailure};
 use crate::app::indexes::Indexes;
 use crate::app::{App, Request};
-use crate::domain::directory::listing::{self, Listed};
-use crate::domain::directory::{groups, users};
-use crate::domain::{Principal, Rejection, UserId, group, user};
+use crate::domain::{Rejection, user};
 
 /// A page ends early when its resources have this many memberships together, but not before [`FULL_PAGE`].
 const MEMBERSHIPS_PER_PAGE: usize = 100_000;
@@ -79,7 +76,7 @@ fn page(
             total += matches.len();
             matches.into_iter().skip(skipped).take(room).collect()
         } else {
-            let (ids, count) = list_ids(&reader.client, indexes, *of, skipped..skipped.saturating_add(room))?;
+            let (ids, count) = reader.client.list_ids(indexes, *of, skipped..skipped.saturating_add(room))?;
             total += count;
             ids
         };
@@ -93,22 +90,6 @@ fn page(
         }
     }
     Ok(list_response(total, query.start_index, resources))
-}
-
-/// The IDs at these positions of the unfiltered list, and its length.
-fn list_ids(
-    client: &ScimClient,
-    indexes: &Indexes,
-    of: ResourceType,
-    positions: Range<usize>,
-) -> Result<(Vec<Uuid>, usize), Rejection> {
-    let listed = match of {
-        ResourceType::User => Listed::Users,
-        ResourceType::Group => Listed::Groups,
-    };
-    let counts = indexes.counts(&client.view, client.account, listed)?;
-    let ids = listed.ids(&client.view, client.account, &counts, positions)?;
-    Ok((ids, listing::total(&counts)))
 }
 
 /// Whether a page with this many resources and memberships ends before the next resource.
@@ -131,11 +112,11 @@ fn matching(
 ) -> Result<Vec<Uuid>, ScimFailure> {
     let candidates = match filter.lookups(of) {
         None => {
-            let (_, total) = list_ids(&reader.client, indexes, of, 0..0)?;
+            let (_, total) = reader.client.list_ids(indexes, of, 0..0)?;
             if total > MAX_EXAMINED {
                 return Err(too_many());
             }
-            list_ids(&reader.client, indexes, of, 0..total)?.0
+            reader.client.list_ids(indexes, of, 0..total)?.0
         }
         Some(lookups) => {
             let mut found = BTreeSet::new();
@@ -158,38 +139,23 @@ fn matching(
 }
 
 fn look_up(client: &ScimClient, of: ResourceType, index: Index, key: &str) -> Result<Vec<Uuid>, Rejection> {
-    let (view, account, directory) = (&client.view, client.account, client.directory.id);
     let (users, groups) = match (of, index) {
         (_, Index::Id) => return Ok(key.parse().into_iter().collect()),
-        (ResourceType::User, Index::UserName) => (Vec::from_iter(find_named(client, key)?), Vec::new()),
-        (ResourceType::User, Index::ExternalId) => {
-            (users::with_external_id(view, account, directory, key)?, Vec::new())
+        (ResourceType::User, Index::UserName) => (Vec::from_iter(client.find_by_user_name(key)?), Vec::new()),
+        (ResourceType::User, Index::ExternalId) => (client.find_users_by_external_id(key)?, Vec::new()),
+        (ResourceType::User, Index::Email) => {
+            (user::with_login(&client.view, client.account, key)?, Vec::new())
         }
-        (ResourceType::User, Index::Email) => (user::with_login(view, account, key)?, Vec::new()),
-        (ResourceType::Group, Index::ExternalId) => {
-            (Vec::new(), groups::with_external_id(view, account, directory, key)?)
-        }
-        (ResourceType::Group, Index::GroupName) => {
-            (Vec::new(), group::find_named(view, account, key)?.map(|row| row.value.id).into_iter().collect())
-        }
+        (ResourceType::Group, Index::ExternalId) => (Vec::new(), client.find_groups_by_external_id(key)?),
+        (ResourceType::Group, Index::GroupName) => (Vec::new(), client.find_groups_by_name(key)?),
         (ResourceType::Group, Index::Member) => match key.parse() {
-            Ok(user) => (Vec::new(), group::groups_of(view, account, &Principal::User(user))?),
+            Ok(user) => (Vec::new(), client.list_groups_of(user)?),
             Err(_) => return Ok(Vec::new()),
         },
         (ResourceType::User, Index::GroupName | Index::Member)
         | (ResourceType::Group, Index::UserName | Index::Email) => return Ok(Vec::new()),
     };
     Ok(users.iter().map(|id| *id.uuid()).chain(groups.iter().map(|id| *id.uuid())).collect())
-}
-
-/// A `userName` is stored as the directory has spelled it. Clients expect one user at most, so the exact spelling wins.
-fn find_named(client: &ScimClient, name: &str) -> Result<Option<UserId>, Rejection> {
-    for spelling in [name.to_owned()].into_iter().chain(user::other_spellings(name)) {
-        if let Some(id) = users::find_by_user_name(&client.view, client.account, &spelling)? {
-            return Ok(Some(id));
-        }
-    }
-    Ok(None)
 }
 
 #[cfg(test)]

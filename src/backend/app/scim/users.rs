@@ -3,6 +3,7 @@
 use conclave_scim::{Object, resource};
 use serde_json::Value;
 
+use super::scope::Scope;
 use super::user_state::{Active, disabled, resource_of, show_posix, state_of, write_posix};
 use super::writes::{Change, Update};
 use super::{ScimClient, ScimFailure, Target, text};
@@ -81,7 +82,7 @@ impl App {
         wanted: &Object,
         state: &UserState,
     ) -> Result<Option<(PasswordHash, u8)>, Failure> {
-        let Some(sent) = text(wanted, "password").filter(|_| client.directory.passwords) else {
+        let Some(sent) = text(wanted, "password").filter(|_| client.sets_passwords()) else {
             return Ok(None);
         };
         let password = Password::parse(Secret::new(sent.to_owned()))?;
@@ -106,7 +107,7 @@ impl ScimClient {
     }
 
     fn writes_posix(&self) -> bool {
-        posix::is_allowed(&self.view, self.account, self.directory.id)
+        matches!(&self.scope, Scope::Account(own) if posix::is_allowed(&self.view, self.account, own.id))
     }
 }
 

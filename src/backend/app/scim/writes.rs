@@ -6,10 +6,11 @@ use conclave_scim::offboarding::Method;
 use conclave_scim::{Error, MemberChange, Object, Patch, ResourceType, resource};
 use uuid::Uuid;
 
-use super::{ScimClient, ScimFailure, groups};
+use super::scope::Scope;
+use super::{ScimClient, ScimFailure, groups, text};
 use crate::app::{App, Done, Failure, Request};
-use crate::domain::directory::{DirectoryCommand, Provision};
-use crate::domain::{Action, Command, Expectation, GroupId, Rejection, Resource, UserId};
+use crate::domain::directory::Provision;
+use crate::domain::{Expectation, GroupId, Rejection, Resource, UserId};
 use crate::replica::Consistency;
 
 /// The resource that a write names.
@@ -67,6 +68,12 @@ impl App {
             ResourceType::Group => groups::creation(client, GroupId::new(id), &wanted, &members, request)?,
         };
         client.view = self.provision(client, provision, None, request).await?.view;
+
+        // An organization's client may have made an existing user a member.
+        if of == ResourceType::User && matches!(client.scope, Scope::Organization { .. }) {
+            let member = client.find_by_user_name(text(&wanted, "userName").unwrap_or_default())?;
+            return Ok(member.map_or(id, |member| *member.uuid()));
+        }
         Ok(id)
     }
 
@@ -132,8 +139,8 @@ impl App {
                 }
                 done => {
                     client.view = done?.view;
-                    if let Some(text) = left_out {
-                        self.report_left_out(client, text).await;
+                    if let Some(note) = left_out {
+                        self.report_left_out(client, note).await;
                     }
                     return Ok(true);
                 }
@@ -149,14 +156,7 @@ impl App {
         expect: Option<Expectation>,
         request: &Request,
     ) -> Result<Done, Failure> {
-        let command = Command {
-            account: client.account,
-            by: client.actor.clone(),
-            origin: request.origin.clone(),
-            expect: expect.into_iter().collect(),
-            action: Action::Directory(DirectoryCommand::Provision(provision)),
-        };
-        self.execute(&command, request).await
+        self.execute(&client.command(provision, expect, request.origin.clone()), request).await
     }
 }
 

@@ -142,7 +142,7 @@ impl App {
         provider: &Provider,
     ) {
         let Some(saml) = provider.saml() else { return };
-        let detail = match self.published_metadata(account, saml).await {
+        let detail = match self.published_metadata(account, provider, saml).await {
             Ok(Some(ProviderMetadata { certificates, .. }))
                 if !is_same(&certificates, &saml.certificates) =>
             {
@@ -166,12 +166,13 @@ impl App {
     pub(in crate::app::federation) async fn test_saml(
         &self,
         account: AccountId,
+        provider: &Provider,
         saml: &Saml,
         binding: Binding,
     ) -> Result<String, Fault> {
         const REST: &str = "Only a sign-in verifies the settings at the provider.";
         const SAVE: &str = "Import the metadata again.";
-        match self.published_metadata(account, saml).await? {
+        match self.published_metadata(account, provider, saml).await? {
             None => Ok(format!("It has no metadata URL, so no request was sent. {REST}")),
             Some(read) if read.sso_url_for(binding) != Some(&saml.sso_url) => Err(Fault::new(format!(
                 "The metadata has another SSO URL or binding: {}. {SAVE}",
@@ -187,11 +188,15 @@ impl App {
     async fn published_metadata(
         &self,
         account: AccountId,
+        provider: &Provider,
         saml: &Saml,
     ) -> Result<Option<ProviderMetadata>, Fault> {
         const FIELD: &str = "metadata_url";
         let Some(url) = &saml.metadata_url else { return Ok(None) };
-        let fetched = self.fetch_saml_metadata(account, url.as_str(), FIELD).await;
+        let fetched = match provider.id.organization() {
+            Some(_) => self.fetch_organization_metadata(account, url.as_str(), FIELD).await,
+            None => self.fetch_saml_metadata(account, url.as_str(), FIELD).await,
+        };
         let read = fetched.and_then(|xml| Ok(ProviderMetadata::parse(FIELD, &xml)?)).map_err(|failure| {
             let cause = if let Failure::Rejected(Rejection::Invalid { rule, .. }) = &failure {
                 rule.clone()
