@@ -46,7 +46,10 @@ fn has_valid_token(app: &App, path: &str, headers: &HeaderMap) -> bool {
     let as_application = || {
         let name = path.split('/').nth(3)?;
         let account = AccountId::parse(name).ok().or_else(|| slug::resolve(&view, name).ok()?)?;
-        Some(app.application_caller(&view, account, token, None))
+        Some(match path.split_once("/organizations/").and_then(|(_, below)| below.split('/').next()) {
+            Some(organization) => app.application_caller_in(&view, (account, organization), token, None),
+            None => app.application_caller(&view, account, token, None),
+        })
     };
     // The owner of a valid token must wait while an expiry is pending, and should learn that instead of a limit.
     matches!(app.authenticate(&view, token), Ok(_) | Err(Failure::ExpiryPending))

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `{actor}` | who did it |
 //! | `{user}`, `{other}` | the users and service accounts in the target; `{other}` has no value if that is the actor |
-//! | `{client}`, `{directory}`, `{provider}`, `{group}`, `{role}`, `{webhook}`, `{node}`, `{recipient}` | these objects in the target |
+//! | `{client}`, `{directory}`, `{provider}`, `{group}`, `{organization}`, `{role}`, `{webhook}`, `{node}`, `{recipient}` | these objects in the target |
 //! | `{parent}`, `{child}` | the first and the second group in the target |
 //! | `{source}` | the identity provider whose group mapping has caused the record |
 //! | `{the group}` and so on | the same after their noun: "the group On-call" |
@@ -21,6 +21,7 @@ mod decisions;
 mod key_accounts;
 mod messages;
 mod mfa;
+mod organizations;
 mod roles;
 mod services;
 mod sign_ins;
@@ -51,11 +52,12 @@ pub struct Section {
     pub events: &'static [Event],
 }
 
-pub const SECTIONS: [Section; 11] = [
+pub const SECTIONS: [Section; 12] = [
     sign_ins::SECTION,
     users::SECTION,
     mfa::SECTION,
     roles::SECTION,
+    organizations::SECTION,
     services::SECTION,
     applications::SECTION,
     messages::SECTION,

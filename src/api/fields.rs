@@ -59,6 +59,7 @@ field_types! {
         PasswordSourceKindText {"enum": ["cognito", "okta", "oauth", "http"]}
         SmsGatewayKindText {"enum": ["http", "twilio"]}
         PolicyRequirementText {"enum": ["aal2", "phr", "deny"]}
+        AssuranceText {"enum": ["aal1", "aal2", "phr"]}
         PolicyStateText {"enum": ["report_only", "enforced"]}
         ReviewDecisionText {"enum": ["keep", "remove"]}
         ReviewItemStateText {"enum": ["open", "kept", "removed", "removal_pending", "not_reviewed"]}

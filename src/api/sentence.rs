@@ -139,6 +139,7 @@ impl Values<'_> {
             "provider" => list(&|name| name.kind == Kind::Provider),
             "source" => Some(self.name(self.named.source.as_ref()?, has_noun)),
             "group" => list(&|name| name.kind == Kind::Group),
+            "organization" => list(&|name| name.kind == Kind::Organization),
             "parent" => Some(self.name(group(0)?, has_noun)),
             "child" => Some(self.name(group(1)?, has_noun)),
             "role" => list(&|name| name.kind == Kind::Role),
@@ -163,6 +164,9 @@ impl Values<'_> {
         let target = self.record.target.as_str();
         match placeholder {
             "target" => Some(target.to_owned()),
+            "domain" => names::id_in(target, "domain/").map(str::to_owned),
+            // `organization/ID name require=aal2`
+            "settings" => Some(target.split(' ').skip(1).collect::<Vec<_>>().join(", ")),
             "value" => {
                 let is_value = |word: &&str| Kind::of_word(word).is_none() && !FILLERS.contains(word);
                 Some(target.split(' ').filter(is_value).collect::<Vec<_>>().join(" "))
@@ -209,6 +213,7 @@ impl Values<'_> {
                 count if self.is_cut() => format!("more than {count} emails"),
                 count => format!("{count} emails"),
             },
+            "administrator" if target.ends_with(" administrator") => "an administrator".to_owned(),
             "fields" => fields(detail),
             "users" => alert::parse_detail(detail)?.0.to_string(),
             "attempts" => alert::parse_detail(detail)?.1.to_string(),
@@ -259,13 +264,16 @@ impl Values<'_> {
 
     fn name(&self, name: &Name, has_noun: bool) -> Vec<Part> {
         let (action, noun) = (self.record.action.as_str(), name.kind.noun());
-        let article = if name.kind == Kind::Client { "an" } else { "a" };
+        let article = if matches!(name.kind, Kind::Client | Kind::Organization) { "an" } else { "a" };
         // "Deleted a deleted group" would say it twice.
         let is_binding = action.starts_with("binding.");
-        let says_deleted = has_noun && action.ends_with("delete") && !is_binding;
+        let is_deletion = action.ends_with("delete")
+            || (action == "organization.delete-identity-provider" && name.kind == Kind::Provider);
+        let says_deleted = has_noun && is_deletion && !is_binding;
         let Some(text) = &name.text else {
             return vec![plain(match name.kind {
                 Kind::Anonymous => noun.to_owned(),
+                Kind::Staff => "our staff".to_owned(),
                 Kind::System | Kind::AccountKey => format!("the {noun}"),
                 _ if name.is_deleted && says_deleted => format!("{article} {noun}"),
                 // Anybody can send any client ID.
@@ -279,6 +287,7 @@ impl Values<'_> {
                 | Kind::Directory
                 | Kind::Provider
                 | Kind::Group
+                | Kind::Organization
                 | Kind::Role
                 | Kind::Webhook
                 | Kind::Recipient

@@ -165,6 +165,7 @@ writing! {
     WriteResources = permission::WRITE_RESOURCES;
     WriteClients = permission::WRITE_CLIENTS;
     WriteWebhooks = permission::WRITE_WEBHOOKS;
+    WriteOrganizations = permission::WRITE_ORGANIZATIONS;
     WriteImports = permission::WRITE_IMPORTS;
 }
 
@@ -423,9 +424,12 @@ impl Api {
         if matches!(judged, Err(BadToken::NotOurs))
             && call.route.contains(" /v1/accounts/{account}")
             && let Ok(account) = account_id(call.parameter("account"))
-            && let Some(caller) = self.app.application_caller(view, account, token, call.address())?
         {
-            return Ok(caller);
+            let caller = match call.parameter("organization") {
+                "" => self.app.application_caller(view, account, token, call.address())?,
+                named => self.app.application_caller_in(view, (account, named), token, call.address())?,
+            };
+            return caller.ok_or_else(|| of_token(BadToken::NotOurs));
         }
         judged.map_err(of_token)
     }

@@ -14,7 +14,7 @@ const CHAPTERS: [(&str, &[Topic]); 3] = [
         "Administer an account, from any machine",
         &[
             ("Your session", &["login", "logout", "whoami", "context"]),
-            ("Identities", &["user", "group", "role", "service-account", "credentials"]),
+            ("Identities", &["user", "group", "organization", "role", "service-account", "credentials"]),
             ("Access", &["app", "policy", "network", "resource", "access", "request", "review"]),
             ("Connections", &["provider", "scim", "import", "export"]),
             ("Monitoring", &["audit", "alert", "webhook"]),

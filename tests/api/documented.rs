@@ -15,6 +15,7 @@ mod links;
 mod mail;
 mod nodes;
 mod offboarding;
+mod organizations;
 mod password_source;
 mod providers;
 mod provisioning;
@@ -180,6 +181,7 @@ async fn a_node_answers_as_the_document_says() {
     factors::ask_passkeys(&mut asker).await;
     mail::ask_all(&mut asker).await;
     links::ask_all(&mut asker).await;
+    organizations::ask_all(&mut asker).await;
     webhooks::ask_all(&mut asker).await;
     provisioning::ask_all(&mut asker).await;
     refusals(&mut asker).await;

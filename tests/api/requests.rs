@@ -1,5 +1,7 @@
 //! One good request for each route there is. A route that is missing here fails the tests that use this.
 
+mod organizations;
+
 use conclave::api::routes::Route;
 use serde_json::{Value, json};
 use support::client::{Ask, Client};
@@ -9,6 +11,7 @@ use support::providers::{settings as provider_settings, unreachable_provider};
 use support::receiver::receiver;
 use support::sms_gateway::Gateway;
 
+use self::organizations::OrganizationThings;
 use crate::keystone::Desk;
 use crate::rodmena::Holder;
 
@@ -84,6 +87,7 @@ pub(crate) struct Things {
     resource: String,
     /// The id of an application or a provider with SAML, and of a key that is not active. Keys take a while, so only [`Things::renew`] makes them.
     saml: (String, String),
+    organization: OrganizationThings,
     /// Of an account of its own, which belongs to a client key.
     pub(crate) holder: Holder,
     /// Of the account too, as the token service knows them.
@@ -106,6 +110,7 @@ impl Things {
         let resource = new_resource(client, account).await;
         let directory = new_directory(client, account).await;
         let provider = new_provider(client, account, &user).await;
+        let organization = OrganizationThings::make(client, account).await;
         let keystone = Desk::make(client, account).await;
         let account = account.clone();
         Self {
@@ -128,6 +133,7 @@ impl Things {
             application,
             credential: "00000000-0000-4000-8000-000000000000".to_owned(),
             resource,
+            organization,
             holder,
             keystone,
         }
@@ -135,6 +141,9 @@ impl Things {
 
     /// Makes anew what the route names and could take away, and opens the account to people who register.
     pub(crate) async fn renew(&mut self, client: &Client, route: &Route) {
+        if OrganizationThings::covers(route) {
+            return self.organization.renew(client, &self.account, route).await;
+        }
         if route.pattern.contains("{client}/saml") {
             self.saml = saml_application(client, &self.account).await;
             return;
@@ -300,6 +309,9 @@ impl Things {
         }
         if of_keystone(route) {
             return self.keystone.sample(route);
+        }
+        if OrganizationThings::covers(route) {
+            return self.organization.sample(&self.account, route);
         }
         let is_saml = route.pattern.contains("}/saml");
         let (application, secret) = if is_saml { &self.saml } else { &self.application };

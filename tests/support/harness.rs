@@ -253,6 +253,10 @@ impl Own {
         Self { nodes, client: Client::new(prepared.http.clone()), folder }
     }
 
+    pub fn key_file(&self) -> PathBuf {
+        self.folder.path().join(KEY_FILE)
+    }
+
     /// The data folder of a node.
     pub fn data(&self, node: usize) -> PathBuf {
         self.folder.path().join(format!("node-{}", node + 1))

@@ -32,6 +32,7 @@ pub mod nodes;
 pub mod offboarding;
 pub mod openapi;
 pub mod openid;
+pub mod organizations;
 pub mod passkeys;
 mod paths;
 pub mod phone;

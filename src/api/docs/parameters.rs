@@ -28,6 +28,8 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         ),
         "role" => ("The role's name.", "developer"),
         "group" => ("The group's ID or name.", ID),
+        "organization" => ("The organization's ID or slug.", "acme"),
+        "domain" => ("The part of an email address after the @.", "acme.example"),
         "directory" => ("The directory's ID or name.", "entra"),
         "provider" => ("The identity provider's ID.", "google"),
         "identity" => ("The identity's ID.", ID),

@@ -60,6 +60,7 @@ mod nodes;
 pub mod offboarding;
 mod openid;
 mod operators;
+pub mod organizations;
 mod party;
 mod passkeys;
 mod password_source;
@@ -192,6 +193,7 @@ fn identity_sections() -> Vec<Section> {
             "Named sets of users, service accounts and other groups.",
             [groups::operations(), end_dates::operations()].concat(),
         ),
+        section("Organizations", organizations::ABOUT, organizations::operations()),
         section(
             "Access requests",
             "Requests for groups, approvals and just-in-time access.",

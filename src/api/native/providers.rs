@@ -25,6 +25,7 @@ use crate::domain::federation::{
     FederationCommand, Protocol, Provider, ProviderId, ProviderOptions, enforcement, failure, options,
     provider, routing,
 };
+use crate::domain::organization::sso;
 use crate::domain::{AccountId, Action, Label, ProviderUid, Read, Resource, Stored, group};
 use crate::fields::Rfc3339;
 use crate::handler::{Created, Json, Listed, NoContent, Shown, Tagged};
@@ -285,11 +286,19 @@ struct FailureView {
 /// The result of a test.
 #[derive(Serialize, ToSchema)]
 #[schema(as = TestedIdentityProvider)]
-struct TestResult {
+pub(super) struct TestResult {
     /// Whether the provider responded as expected.
     ok: bool,
     /// What was found, or what is wrong.
     detail: String,
+}
+
+impl From<Result<String, String>> for TestResult {
+    fn from(result: Result<String, String>) -> Self {
+        let ok = result.is_ok();
+        let (Ok(detail) | Err(detail)) = result;
+        Self { ok, detail }
+    }
 }
 
 impl ProviderView {
@@ -308,6 +317,10 @@ impl ProviderView {
         Ok(view)
     }
 
+    pub(super) fn with_warnings(self, warnings: Vec<String>) -> Self {
+        Self { warnings, ..self }
+    }
+
     pub(super) fn without_url(
         rows: &dyn Read,
         account: AccountId,
@@ -324,7 +337,7 @@ impl ProviderView {
         let last_failure = failure::of(rows, account, provider.uid)?;
         let enforcement = enforcement::of(rows, account, provider.uid)?;
         Ok(Self {
-            id: provider.id.to_string(),
+            id: provider.id.local_name().to_owned(),
             name: provider.name.to_string(),
             kind: provider.kind().name(),
             enabled: provider.is_enabled,
@@ -338,7 +351,8 @@ impl ProviderView {
             enforce_for_domains: enforcement.covers_domains,
             exempt_emails: enforcement.exempt.iter().map(ToString::to_string).collect(),
             hidden: routing::is_hidden(rows, account, provider.uid),
-            route_by_domain: routing::is_routed(rows, account, provider)?,
+            route_by_domain: provider.id.organization().is_none()
+                && routing::is_routed(rows, account, provider)?,
             last_failure: last_failure.map(|last| {
                 let (expected, received) =
                     last.mismatch.map(|values| (values.expected, values.received)).unzip();
@@ -355,7 +369,7 @@ fn texts(list: &[Label]) -> Vec<String> {
     list.iter().map(ToString::to_string).collect()
 }
 
-/// The mapping without its deleted groups, so that it can be sent back.
+/// The mapping without its deleted groups, so that it can be sent back. That of an organization has roles instead.
 fn group_claim(
     rows: &dyn Read,
     account: AccountId,
@@ -370,6 +384,10 @@ fn group_claim(
         }
     }
 
+    if provider.id.organization().is_some() {
+        let roles = sso::role_mapping_of(rows, account, provider.uid)?.map_or_default(|roles| roles.map);
+        map = roles.iter().map(|(value, role)| (value.to_string(), role.to_string())).collect();
+    }
     let structured = options.has_structured_groups.then_some(true);
     Ok((!map.is_empty()).then(|| GroupClaim { claim: Some(mapping.claim.to_string()), map, structured }))
 }
@@ -454,11 +472,8 @@ async fn test(
 ) -> Result<Shown<TestResult>, Problem> {
     let (rows, account) = (&by.signed.now, by.permit.account());
     let found = existing(rows, account, id)?.value;
-    let body = match api.app.test_provider(account, &found, call.context.deadline).await? {
-        Ok(detail) => TestResult { ok: true, detail },
-        Err(detail) => TestResult { ok: false, detail },
-    };
-    Ok(Shown::new(rows.revision(), &body))
+    let result = api.app.test_provider(account, &found, call.context.deadline).await?;
+    Ok(Shown::new(rows.revision(), &TestResult::from(result)))
 }
 
 /// The provider with this ID. An invalid ID counts as a provider that does not exist.

@@ -5,7 +5,7 @@ use conclave_cluster::state::View;
 use crate::app::Caller;
 use crate::domain::mail::invitation::MAX_GROUPS;
 use crate::domain::{
-    AccountId, GroupId, Principal, Read, Rejection, RoleName, ServiceId, UserId, group, named,
+    AccountId, GroupId, Principal, Read, Rejection, RoleName, ServiceId, UserId, group, named, organization,
 };
 use crate::http::problem::Problem;
 
@@ -49,6 +49,19 @@ impl<'r> Names<'r> {
 /// A group by its ID or name.
 pub fn group(rows: &View, account: AccountId, text: &str, field: &str) -> Result<GroupId, Problem> {
     Names { rows, account, me: None }.group(text, field)
+}
+
+/// The same, or an organization by its ID. A slug could be the name of a group too.
+pub fn group_or_organization(
+    rows: &View,
+    account: AccountId,
+    text: &str,
+    field: &str,
+) -> Result<GroupId, Problem> {
+    match text.parse() {
+        Ok(id) if organization::find(rows, account, id)?.is_some() => Ok(id),
+        Ok(_) | Err(_) => group(rows, account, text, field),
+    }
 }
 
 /// The field `groups` of a new user or an invitation, without duplicates.

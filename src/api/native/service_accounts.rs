@@ -8,6 +8,7 @@ use super::{Api, Operation, location, route};
 use crate::app::permit::ReadServices;
 use crate::auth::mint::ApiKeyForm;
 use crate::call::bad_id;
+use crate::domain::organization::scim::DirectoryKey;
 use crate::domain::service::{self, ApiKey, ServiceAccount};
 use crate::domain::{
     AccountId, Action, ApiKeyId, Label, Lifetime, Principal, Read, Resource, RoleName, ServiceId, Timestamp,
@@ -100,6 +101,17 @@ pub(super) struct KeyView {
 }
 
 impl KeyView {
+    /// An organization keeps no revoked keys.
+    pub(super) fn of_organization(key: &DirectoryKey, now: Timestamp) -> Self {
+        Self {
+            id: UuidText::new(key.id),
+            label: key.label.as_ref().map(ToString::to_string),
+            status: if now < key.expires_at { "active" } else { "expired" },
+            created_at: Rfc3339::from(key.created_at),
+            expires_at: Rfc3339::from(key.expires_at),
+        }
+    }
+
     pub(super) fn new(key: &ApiKey, now: Timestamp) -> Self {
         let status = match key.revoked_at {
             Some(_) => "revoked",
@@ -129,6 +141,10 @@ pub(super) struct NewKeyView<'k> {
 }
 
 impl<'k> NewKeyView<'k> {
+    pub(super) fn of_organization(key: &DirectoryKey, api_key: &'k str) -> Self {
+        Self { key_id: UuidText::new(key.id), api_key, expires_at: Rfc3339::from(key.expires_at) }
+    }
+
     pub(super) fn new(
         rows: &dyn Read,
         account: AccountId,

@@ -8,13 +8,14 @@ use utoipa::ToSchema;
 use super::alerts::{AlertsPatch, AlertsRule};
 use super::passwords::PasswordsRule;
 use super::retention::{PendingRetention, RetentionRule};
-use super::{Api, Operation, route};
+use super::{Api, Operation, references, route};
 use crate::app::App;
 use crate::app::permit::ReadSettings;
 use crate::domain::alert::{self, AlertSettings};
 use crate::domain::audit::TrailCommand;
 use crate::domain::delegation::{self, DelegationCommand};
 use crate::domain::lockout::Lockout;
+use crate::domain::organization::{self, OrganizationCommand};
 use crate::domain::self_service::{self};
 use crate::domain::session::limits::{self, SessionLimits};
 use crate::domain::settings::{self, Registration, Settings, SettingsChanges};
@@ -113,6 +114,8 @@ pub(super) struct SettingsView {
     /// Whether the username and email address of a deleted user are kept for the retention period of the audit log, so
     /// that the log still shows and finds the user.
     keep_deleted_logins: bool,
+    /// The roles that organizations can assign to their members.
+    organization_roles: Vec<RoleNameText>,
     /// The retention of the audit log, as it was last set.
     retention: RetentionRule,
     /// Only while a shorter `retention` does not apply yet.
@@ -230,6 +233,11 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<bool>)]
     keep_deleted_logins: Patch<bool>,
+    /// The roles that organizations can assign to their members: at most 50, without administrative permissions. Adding one
+    /// requires the right to assign it. Members keep a role that is no longer listed.
+    #[serde(default)]
+    #[schema(value_type = Option<Vec<RoleNameText>>, min_items = 0, max_items = 50)]
+    organization_roles: Patch<Vec<String>>,
     /// Must be `true` to require MFA for everyone, because the older APIs do not support it.
     #[serde(default, deserialize_with = "or_default")]
     #[schema(required = false)]
@@ -346,6 +354,10 @@ impl SettingsView {
             review_manual_grants: sign_in::reviews_manual_grants(rows, account)?,
             strict_offboarding: sign_in::has_strict_offboarding(rows, account)?,
             keep_deleted_logins: deleted_logins::are_kept(rows, account)?,
+            organization_roles: organization::offered_roles(rows, account)?
+                .iter()
+                .map(RoleNameText::new)
+                .collect(),
             status_lists: status_list::is_enabled(rows, account)?,
             retention: settings.retention.into(),
             pending_retention: None,
@@ -354,9 +366,10 @@ impl SettingsView {
 }
 
 impl SettingsPatch {
-    pub(super) fn actions(self, rows: &dyn Read, account: AccountId) -> Result<Vec<Action>, Problem> {
+    pub(super) fn actions(mut self, rows: &dyn Read, account: AccountId) -> Result<Vec<Action>, Problem> {
         let mut is_strict = self.strict_delegation.or(false);
         let mut keeps_logins = self.keep_deleted_logins.or(false);
+        let offer = offer_roles(rows, account, std::mem::take(&mut self.organization_roles))?;
         let confirms_retention = self.confirm_retention;
         let mut has_lists = self.status_lists.or(false);
         let (settings, mut sign_in) =
@@ -404,6 +417,7 @@ impl SettingsPatch {
         actions.extend(is_strict.map(|is_on| Action::Delegation(DelegationCommand::SetStrict(is_on))));
         actions.extend(has_lists.map(|is_on| Action::StatusList(StatusListCommand::SetEnabled(is_on))));
         actions.extend(keeps_logins.map(|is_on| Action::from(DeletionCommand::KeepLogins(is_on))));
+        actions.extend(offer);
         if confirms_retention {
             let missing =
                 Rejection::invalid("confirm_retention", "requires the `retention` that it confirms");
@@ -558,6 +572,20 @@ async fn change(
     let action = atomically(patch.actions(&by.read_rows().await?, by.account())?);
     let done = by.execute_on(Resource::Settings, action).await?;
     shown(&by.app, &done.view, by.account(), done.revision)
+}
+
+/// `None` for the stored list, so that a client that sends back what it has read needs neither step-up nor upgraded nodes.
+fn offer_roles(
+    rows: &dyn Read,
+    account: AccountId,
+    patch: Patch<Vec<String>>,
+) -> Result<Option<Action>, Problem> {
+    let Some(names) = patch.or(Vec::new()) else { return Ok(None) };
+    let roles = names.iter().map(|name| references::role(name, "organization_roles"));
+    let roles = roles.collect::<Result<Vec<_>, _>>()?;
+
+    let is_changed = roles != organization::offered_roles(rows, account)?;
+    Ok(is_changed.then_some(Action::Organization(OrganizationCommand::SetOfferedRoles { roles })))
 }
 
 /// Refuses a rule that would lock users out, or that names a role that does not exist.

@@ -79,7 +79,7 @@ impl<'r> Objects<'r> {
                 json!({"user": user?, "privileges": self.privileges(), "resource": self.resource()})
             }
             Class::GroupManagement => {
-                let group = self.target(Kind::Group)?;
+                let group = self.target(Kind::Group).or_else(|| self.target(Kind::Organization))?;
                 json!({
                     "group": {"uid": group.id, "name": group.text},
                     "user": user,

@@ -45,6 +45,13 @@ pub fn read(record: &AuditRecord) -> Changes {
     for change in found.changes.iter_mut().filter(|change| change.field.is_empty()) {
         list.clone_into(&mut change.field);
     }
+    // The provider of an organization maps to roles, which are stored apart, so these values name no group.
+    if record.action.starts_with("organization.") {
+        for change in found.changes.iter_mut().filter(|change| change.field.starts_with("groups.map.")) {
+            change.difference = Difference::Withheld;
+        }
+    }
+
     // Having no rule is the same as admitting everyone, so the fields of the rule say it all.
     if found.changes.iter().any(|change| change.field.starts_with("access.")) {
         found.changes.retain(|change| change.field != "access");

@@ -2,6 +2,8 @@
 //! So a name is the current one, and a viewer gets only names that they may read elsewhere in the console.
 //! For the name that a creation or a deletion records, see `changes::recall_name`.
 
+mod organizations;
+
 use conclave_cluster::state::View;
 
 use crate::app::Caller;
@@ -16,8 +18,8 @@ use crate::domain::mail::outbox::{self, Content};
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::user::{self, User, UserStatus, deleted_logins, deletion};
 use crate::domain::{
-    AccountId, Actor, Label, Principal, Rejection, RoleName, UserId, directory, group, readable, role,
-    service, session, subject, webhook,
+    AccountId, Actor, GroupId, Label, Principal, Rejection, RoleName, UserId, directory, group, readable,
+    role, service, session, subject, webhook,
 };
 
 /// The names in an account, as one viewer may see them.
@@ -26,6 +28,8 @@ pub struct Names<'r> {
     pub account: AccountId,
     viewer: Option<Principal>,
     readable: Vec<Kind>,
+    /// The organization whose own log this is for.
+    within: Option<GroupId>,
 }
 
 /// An actor or a target.
@@ -52,6 +56,7 @@ pub enum Kind {
     Directory,
     Provider,
     Group,
+    Organization,
     Role,
     Webhook,
     /// The recipient of an email or an invitation.
@@ -60,6 +65,8 @@ pub enum Kind {
     System,
     AccountKey,
     Anonymous,
+    /// Any of the account's administrators and service accounts, in the log of an organization.
+    Staff,
 }
 
 /// All that a record refers to.
@@ -72,7 +79,7 @@ pub(crate) struct Named {
     pub factor: Option<&'static str>,
 }
 
-const PERMISSIONS: [(Kind, &str); 10] = [
+const PERMISSIONS: [(Kind, &str); 11] = [
     (Kind::User, permission::READ_USERS),
     (Kind::Subject, permission::READ_USERS),
     (Kind::Recipient, permission::READ_USERS),
@@ -81,6 +88,7 @@ const PERMISSIONS: [(Kind, &str); 10] = [
     (Kind::Directory, permission::READ_SETTINGS),
     (Kind::Provider, permission::READ_SETTINGS),
     (Kind::Group, permission::READ_GROUPS),
+    (Kind::Organization, permission::READ_ORGANIZATIONS),
     (Kind::Role, permission::READ_ROLES),
     (Kind::Webhook, permission::READ_WEBHOOKS),
 ];
@@ -95,12 +103,12 @@ impl<'r> Names<'r> {
                 readable.push(kind);
             }
         }
-        Ok(Self { rows, account, viewer: Some(viewer.principal()), readable })
+        Ok(Self { rows, account, viewer: Some(viewer.principal()), readable, within: None })
     }
 
     /// For the cluster's own log, in which users are operators.
     pub fn of_operators(rows: &'r View) -> Self {
-        Self { rows, account: AccountId::DEFAULT, viewer: None, readable: vec![Kind::User] }
+        Self { rows, account: AccountId::DEFAULT, viewer: None, readable: vec![Kind::User], within: None }
     }
 
     /// For a caller, or else for the operator token, which reads no names in an account.
@@ -108,14 +116,16 @@ impl<'r> Names<'r> {
         match caller {
             Some(caller) => Self::new(rows, account, caller),
             None if account == AccountId::CLUSTER => Ok(Self::of_operators(rows)),
-            None => Ok(Self { rows, account, viewer: None, readable: Vec::new() }),
+            None => Ok(Self { rows, account, viewer: None, readable: Vec::new(), within: None }),
         }
     }
 
     /// For a webhook with names: those that its author had to be allowed to read.
     pub(crate) fn of_webhooks(rows: &'r View, account: AccountId) -> Self {
         let granted = PERMISSIONS.into_iter().filter(|(_, name)| webhook::NAME_PERMISSIONS.contains(name));
-        Self { rows, account, viewer: None, readable: granted.map(|(kind, _)| kind).collect() }
+        // An organization is a group here.
+        let readable = granted.map(|(kind, _)| kind).chain([Kind::Organization]).collect();
+        Self { rows, account, viewer: None, readable, within: None }
     }
 
     pub fn may_read(&self, kind: Kind) -> bool {
@@ -124,7 +134,7 @@ impl<'r> Names<'r> {
 
     pub(crate) fn of_record(&self, record: &AuditRecord) -> Result<Named, Rejection> {
         let mut targets = Vec::new();
-        if record.action == "user.invite" {
+        if matches!(record.action.as_str(), "user.invite" | "organization.invite") {
             targets = self.invited(record)?;
         }
         // The type of an application's resource may be one of ours, such as `client`.
@@ -155,7 +165,9 @@ impl<'r> Names<'r> {
             Actor::KeyHolder(_) => Name::new(Kind::AccountKey, "key-holder"),
         };
         let source = if is_mapped(record) { self.of_word(&record.detail)? } else { None };
-        Ok(Named { actor, targets, source, factor: self.factor(own_objects(record))? })
+        let mut named = Named { actor, targets, source, factor: self.factor(own_objects(record))? };
+        self.adapt_to_organization(record, &mut named)?;
+        Ok(named)
     }
 
     /// What a word of a target refers to, such as `group/<id>`. `None` for other words.
@@ -167,13 +179,19 @@ impl<'r> Names<'r> {
         let (rows, account, name) = (self.rows, self.account, Name::new(kind, id));
         // The record itself contains these names.
         let name = match kind {
-            Kind::Role | Kind::Subject | Kind::Provider => name.with(Some(id.to_owned())),
+            Kind::Role | Kind::Subject => name.with(Some(id.to_owned())),
+            Kind::Provider => {
+                let local_name = ProviderId::parse_any(id).map(|id| id.local_name().to_owned());
+                name.with(Some(local_name.unwrap_or_else(|_| id.to_owned())))
+            }
             Kind::Node => name.with(Some(format!("node {id}"))),
             Kind::User
             | Kind::Service
             | Kind::Client
             | Kind::Directory
             | Kind::Group
+            | Kind::Organization
+            | Kind::Staff
             | Kind::Webhook
             | Kind::Recipient
             | Kind::System
@@ -197,13 +215,13 @@ impl<'r> Names<'r> {
                 },
                 found => name.with(found.map(|found| found.name.to_string())),
             }
-        } else if let (Kind::Provider, Ok(id)) = (kind, ProviderId::parse(id)) {
+        } else if let (Kind::Provider, Ok(id)) = (kind, ProviderId::parse_any(id)) {
             match provider::find(rows, account, &id)? {
                 Some(row) => name.with(Some(row.value.name.to_string())),
                 None => Name { is_deleted: true, ..name },
             }
-        } else if let (Kind::Group, Ok(id)) = (kind, id.parse()) {
-            name.with(group::find(rows, account, id)?.map(|row| row.value.name.to_string()))
+        } else if let (Kind::Group | Kind::Organization, Ok(id)) = (kind, id.parse()) {
+            name.with(group::find_any(rows, account, id)?.map(|row| row.value.name.to_string()))
         } else if let (Kind::Webhook, Ok(id)) = (kind, id.parse()) {
             name.with(webhook::find(rows, account, id)?.map(|row| row.value.url.host().to_owned()))
         } else if let (Kind::Role, Ok(role)) = (kind, RoleName::parse(id)) {
@@ -262,13 +280,14 @@ impl<'r> Names<'r> {
 
     /// The recipients of an invitation, as long as its emails are stored. Their IDs start with the revision of the command.
     fn invited(&self, record: &AuditRecord) -> Result<Vec<Name>, Rejection> {
+        let content = organizations::organization_in(record)
+            .map_or(Content::Invitation, Content::OrganizationInvitation);
         let mut names = Vec::new();
         for number in (0..u16::MAX).take(if self.may_read(Kind::Recipient) { MAX_AT_ONCE } else { 0 }) {
             let id = ItemId { revision: record.revision, number };
             let found = outbox::find(self.rows, self.account, id)?;
             // A restored account may contain the revisions of another cluster, so the time must match too.
-            let found =
-                found.filter(|mail| mail.content == Content::Invitation && mail.created_at == record.at);
+            let found = found.filter(|mail| mail.content == content && mail.created_at == record.at);
             names.extend(found.map(|mail| {
                 Name::new(Kind::Recipient, &id.to_string()).with(Some(readable(mail.to.as_str())))
             }));
@@ -328,9 +347,11 @@ impl Name {
         match (&self.text, self.is_deleted) {
             (Some(text), false) => text.clone(),
             (Some(text), true) => format!("{text} (deleted)"),
-            (None, true) => format!("Deleted {noun} {}", self.short_id()),
+            (None, true) => format!("Deleted {noun} {}", self.short_id()).trim_end().to_owned(),
             (None, false) if self.kind == Kind::Anonymous => "Not signed in".to_owned(),
-            (None, false) if matches!(self.kind, Kind::System | Kind::AccountKey | Kind::Recipient) => {
+            (None, false)
+                if matches!(self.kind, Kind::System | Kind::AccountKey | Kind::Recipient | Kind::Staff) =>
+            {
                 capitalized(noun)
             }
             (None, false) => format!("{} {}", capitalized(noun), self.short_id()),
@@ -352,12 +373,13 @@ impl Name {
             Kind::Directory => ("about", format!("directory/{id}")),
             Kind::Provider => ("about", format!("identity-provider/{id}")),
             Kind::Group => ("about", format!("group/{id}")),
+            Kind::Organization => ("about", format!("organization/{id}")),
             Kind::Role => ("about", format!("role/{id}")),
             Kind::Webhook => ("about", format!("webhook/{id}")),
             Kind::Node => ("about", format!("node/{id}")),
             // An invitation and its email have the same ID.
             Kind::Recipient => ("about", id.clone()),
-            Kind::System | Kind::AccountKey | Kind::Anonymous => ("by", id.clone()),
+            Kind::System | Kind::AccountKey | Kind::Anonymous | Kind::Staff => ("by", id.clone()),
         }
     }
 }
@@ -374,6 +396,7 @@ impl Kind {
             "directory" => Self::Directory,
             "identity-provider" => Self::Provider,
             "group" => Self::Group,
+            "organization" => Self::Organization,
             "role" => Self::Role,
             "webhook" => Self::Webhook,
             "mail" | "invitation" => Self::Recipient,
@@ -391,6 +414,8 @@ impl Kind {
             Self::Directory => "directory",
             Self::Provider => "identity provider",
             Self::Group => "group",
+            Self::Organization => "organization",
+            Self::Staff => "staff",
             Self::Role => "role",
             Self::Webhook => "webhook",
             Self::Recipient => "recipient",

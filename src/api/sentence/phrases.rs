@@ -56,6 +56,7 @@ fn word_membership(record: &AuditRecord) -> Option<&'static str> {
         ("group.add-member", _) if is_mapped(record) => "{user} joined {the group} by the group mapping of {source}",
         ("group.remove-member", _) if is_mapped(record) => "{user} left {the group} by the group mapping of {source}",
         ("group.remove-member", EXPIRED) => "The membership of {user} in {the group} expired",
+        ("organization.remove-member", EXPIRED) => "The membership of {user} in {the organization} expired",
         ("group.add-member", "invitation.accept") => "{user} joined {the group} by invitation",
         // A registration that verifies the address ends with the same action, and the record does not say which it was.
         ("role.assign", "invitation.accept") => "{user} got {the role} by invitation or registration",

@@ -71,10 +71,13 @@ fn known(kind: Kind, id: &str) -> Name {
         Kind::Directory => "Entra".to_owned(),
         Kind::Provider => "Google".to_owned(),
         Kind::Group => "On-call".to_owned(),
+        Kind::Organization => "Acme".to_owned(),
         Kind::Webhook => "hr.example.com".to_owned(),
         Kind::Recipient => "elif@example.com".to_owned(),
         Kind::Node => format!("node {id}"),
-        Kind::Subject | Kind::Role | Kind::System | Kind::AccountKey | Kind::Anonymous => id.to_owned(),
+        Kind::Subject | Kind::Role | Kind::System | Kind::AccountKey | Kind::Anonymous | Kind::Staff => {
+            id.to_owned()
+        }
     };
     Name::new(kind, id).with(Some(text))
 }
@@ -82,7 +85,7 @@ fn known(kind: Kind, id: &str) -> Name {
 /// The sentence, with `name` in place of the lookup of targets.
 fn said(record: &AuditRecord, name: fn(Kind, &str) -> Name) -> Sentence {
     let action = record.action.as_str();
-    let invited = (action == "user.invite").then(|| "mail/1-0".to_owned());
+    let invited = matches!(action, "user.invite" | "organization.invite").then(|| "mail/1-0".to_owned());
     let words = invited.into_iter().chain(things(&record.target));
     let mut targets: Vec<Name> =
         words.filter_map(|word| Kind::of_word(&word).map(|(kind, id)| name(kind, id))).collect();
@@ -107,10 +110,16 @@ fn gone(kind: Kind, id: &str) -> Name {
     match kind {
         Kind::Role | Kind::Provider => Name { is_deleted: true, ..known(kind, id) },
         Kind::Node | Kind::Subject => known(kind, id),
-        Kind::User | Kind::Service | Kind::Client | Kind::Directory | Kind::Group | Kind::Webhook => {
-            Name::new(kind, id).with(None)
+        Kind::User
+        | Kind::Service
+        | Kind::Client
+        | Kind::Directory
+        | Kind::Group
+        | Kind::Organization
+        | Kind::Webhook => Name::new(kind, id).with(None),
+        Kind::Recipient | Kind::System | Kind::AccountKey | Kind::Anonymous | Kind::Staff => {
+            Name::new(kind, id)
         }
-        Kind::Recipient | Kind::System | Kind::AccountKey | Kind::Anonymous => Name::new(kind, id),
     }
 }
 
@@ -203,6 +212,11 @@ fn sentences_say_what_happened() {
         ("mail.settle", "mail/1-0 refused", "", known, "The SMTP server rejected an email to elif@example.com"),
         ("mail.settle", "mail/1-0 sent,mail/1-1 sent", "", hidden, "The SMTP server accepted 2 emails"),
         ("mail.settle", "mail/1-0 sent,mail/1-1 sent", "", known, "The SMTP server accepted 2 emails to elif@example.com"),
+        ("organization.set-member", "organization/1 user/2 role/a role/b", "", known, "Ben Novak made Amara Okafor a member of the organization Acme with the roles a and b"),
+        ("organization.set-member", "organization/1 user/2 administrator", "", known, "Ben Novak made Amara Okafor an administrator of the organization Acme"),
+        ("organization.remove-member", "organization/1 user/ben", "", known, "Ben Novak left the organization Acme"),
+        ("organization.remove-member", "organization/1 user/2", "expired", known, "The membership of Amara Okafor in the organization Acme expired"),
+        ("organization.delete", "organization/1", "name: Acme -> none", gone, "Ben Novak deleted the organization Acme"),
         ("new.thing", "thing/1", "", known, "Ben Novak: new.thing"),
     ];
     for (action, target, detail, name, expected) in cases {

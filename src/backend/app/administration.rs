@@ -9,6 +9,7 @@ use tokio::time::Instant;
 
 use super::{App, Done, Failure, Request};
 use crate::domain::access_policy::{AccessPolicyCommand, Case, administration};
+use crate::domain::organization::confinement;
 use crate::domain::{
     AccountId, Action, Actor, Command, Lifetime, Origin, Principal, Rejection, SessionId, Timestamp,
     authority,
@@ -21,6 +22,8 @@ pub struct AdministrationGate {
     account: AccountId,
     principal: Principal,
     session: SessionId,
+    /// A session from an organization's provider never has administrative rights.
+    is_confined: bool,
     address: Option<IpAddr>,
     /// The cluster's time at the instant `opened`.
     opened_at: Timestamp,
@@ -45,6 +48,7 @@ impl AdministrationGate {
     pub(super) fn new(
         account: AccountId,
         (principal, session): (Principal, SessionId),
+        is_confined: bool,
         address: Option<IpAddr>,
         now: Timestamp,
     ) -> Arc<Self> {
@@ -52,6 +56,7 @@ impl AdministrationGate {
             account,
             principal,
             session,
+            is_confined,
             address,
             opened_at: now,
             opened: Instant::now(),
@@ -88,7 +93,9 @@ impl AdministrationGate {
         }
 
         let mut decision = GateDecision { revision, at, denial: None, is_reported: false };
-        if let Some(case) = self.find_case(rows, at)? {
+        if self.is_confined {
+            decision.denial = Some(confinement::denial());
+        } else if let Some(case) = self.find_case(rows, at)? {
             decision.denial = administration::find_denial(rows, self.account, &case)?;
             decision.is_reported = !case.list_reported(rows, self.account)?.is_empty();
         }

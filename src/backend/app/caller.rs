@@ -1,4 +1,7 @@
 //! Authenticates the caller of a request: checks a token against the current rows.
+//!
+//! A token whose session comes from an organization's provider is rejected here, for every API. Whoever runs that provider can
+//! get one for any linked user. Only [`App::application_caller_in`] accepts it, for the routes of that organization.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -21,11 +24,12 @@ use crate::domain::authority::{self, permission};
 use crate::domain::delegation::{self, Managed};
 use crate::domain::openid::api_access::{self, ApiSession};
 use crate::domain::openid::realm;
+use crate::domain::organization::{self, access, confinement};
 use crate::domain::principal::Standing;
-use crate::domain::session::{Live, TokenProfile};
+use crate::domain::session::{Live, Session, TokenProfile};
 use crate::domain::{
-    AccountId, Action, Actor, Command, Expectation, Principal, Rejection, SessionId, Timestamp, openid,
-    operator, service, session,
+    AccountId, Action, Actor, Command, Expectation, GroupId, Noun, Principal, Rejection, SessionId,
+    Timestamp, openid, operator, service, session,
 };
 use conclave_cluster::LogTime;
 
@@ -42,6 +46,8 @@ pub struct Caller {
     mark: Option<Arc<ApiSession>>,
     /// When the token of an application was issued. Only such a token can be revoked without its session.
     issued_at: Option<Timestamp>,
+    /// The organization whose provider has opened the session.
+    confinement: Option<GroupId>,
     gate: Arc<AdministrationGate>,
 }
 
@@ -89,7 +95,7 @@ impl App {
         address: Option<IpAddr>,
     ) -> Result<Result<Caller, BadToken>, Failure> {
         let bad = match self.judge_for(view, profile, token, address)? {
-            Ok(caller) => return caller.decided(view).map(Ok),
+            Ok(caller) => return caller.unconfined()?.decided(view).map(Ok),
             Err(bad) => bad,
         };
         if bad != BadToken::OfOtherApi {
@@ -159,6 +165,7 @@ impl App {
         if subject(profile, &principal, &name) != claims.sub || live.session.grant.profile != profile {
             return Ok(Err(BadToken::NotOurs));
         }
+        let confinement = find_confinement(view, account, &live.session)?;
         Ok(Ok(Caller {
             account,
             principal,
@@ -168,15 +175,44 @@ impl App {
             claims,
             mark: None,
             issued_at: None,
-            gate: AdministrationGate::new(account, (principal, session), address, now),
+            confinement,
+            gate: AdministrationGate::new(account, (principal, session), confinement.is_some(), address, now),
         }))
     }
 
     /// The caller behind an application's token for the API of this account; `None` for all other tokens. Its claims are empty.
     ///
     /// # Errors
-    /// Only if this node cannot check the token.
+    /// If this node cannot check the token, or its session comes from an organization's provider.
     pub fn application_caller(
+        &self,
+        view: &View,
+        account: AccountId,
+        token: &str,
+        address: Option<IpAddr>,
+    ) -> Result<Option<Caller>, Failure> {
+        self.find_application_caller(view, account, token, address)?.map(Caller::unconfined).transpose()
+    }
+
+    /// The same for a request about the organization with this ID or slug, whose provider may have opened the session. To such a
+    /// session, no other organization exists.
+    pub fn application_caller_in(
+        &self,
+        view: &View,
+        (account, organization): (AccountId, &str),
+        token: &str,
+        address: Option<IpAddr>,
+    ) -> Result<Option<Caller>, Failure> {
+        let caller = self.find_application_caller(view, account, token, address)?;
+        if let Some(own) = caller.as_ref().and_then(Caller::confinement)
+            && organization::resolve(view, account, organization)?.is_none_or(|row| row.value.id != own)
+        {
+            return Err(Rejection::NotFound(Noun::Organization).into());
+        }
+        Ok(caller)
+    }
+
+    fn find_application_caller(
         &self,
         view: &View,
         account: AccountId,
@@ -190,6 +226,7 @@ impl App {
         }
         let Live { session, standing } = good.live;
         let Some(mark) = api_access::mark_of(view, account, session.id)? else { return Ok(None) };
+        let confinement = find_confinement(view, account, &session)?;
         let caller = Caller {
             account,
             principal: session.principal,
@@ -199,7 +236,14 @@ impl App {
             claims: Arc::default(),
             mark: mark.is_of_user().then(|| Arc::new(mark)),
             issued_at: Some(good.claims.made_at()),
-            gate: AdministrationGate::new(account, (session.principal, session.id), address, self.now(view)),
+            confinement,
+            gate: AdministrationGate::new(
+                account,
+                (session.principal, session.id),
+                confinement.is_some(),
+                address,
+                self.now(view),
+            ),
         };
         caller.decided(view).map(Some)
     }
@@ -257,12 +301,14 @@ impl App {
             claims: Arc::default(),
             mark: None,
             issued_at: None,
-            gate: AdministrationGate::new(account, (principal, session), address, self.now(view)),
+            confinement: None,
+            gate: AdministrationGate::new(account, (principal, session), false, address, self.now(view)),
         };
         caller.decided(view).map(Some)
     }
 
-    /// The user who is signed in at a browser, for actions on the hosted pages. There is no token, so the claims are empty.
+    /// The user who is signed in at a browser, for actions on the hosted pages. There is no token, so the claims are empty. A
+    /// page that shows anything must check [`Caller::confinement`].
     ///
     /// # Errors
     /// [`Rejection::Unauthenticated`] when the session has ended.
@@ -275,6 +321,7 @@ impl App {
     ) -> Result<Caller, Failure> {
         let Live { session: browser, standing } = session::live(view, account, session, self.now(view))?;
         let Standing { name, is_root, .. } = standing;
+        let confinement = find_confinement(view, account, &browser)?;
         let caller = Caller {
             account,
             principal: browser.principal,
@@ -284,7 +331,14 @@ impl App {
             claims: Arc::default(),
             mark: None,
             issued_at: None,
-            gate: AdministrationGate::new(account, (browser.principal, session), address, self.now(view)),
+            confinement,
+            gate: AdministrationGate::new(
+                account,
+                (browser.principal, session),
+                confinement.is_some(),
+                address,
+                self.now(view),
+            ),
         };
         caller.decided(view)
     }
@@ -332,6 +386,11 @@ impl Caller {
 
     pub const fn session(&self) -> SessionId {
         self.session
+    }
+
+    /// The organization whose provider has opened the session. Such a session is good for nothing else.
+    pub const fn confinement(&self) -> Option<GroupId> {
+        self.confinement
     }
 
     /// Whether this is the root user in person, and not an application that acts for it. To authorize a request by that, also
@@ -440,6 +499,10 @@ impl Caller {
         Ok(self)
     }
 
+    fn unconfined(self) -> Result<Self, Failure> {
+        if self.confinement.is_none() { Ok(self) } else { Err(confinement::denial().into()) }
+    }
+
     fn is_administrator(&self, rows: &View) -> Result<bool, Rejection> {
         let managed = self.managed_ignoring_policies(rows)?;
         for one in permission::ALL {
@@ -488,11 +551,7 @@ impl Caller {
     /// Refuses a caller of another account as if that account did not exist. A different answer would reveal which accounts
     /// exist.
     pub fn must_be_of(&self, account: AccountId) -> Result<(), Failure> {
-        if self.account == account {
-            Ok(())
-        } else {
-            Err(Rejection::NotFound(crate::domain::Noun::Account).into())
-        }
+        if self.account == account { Ok(()) } else { Err(Rejection::NotFound(Noun::Account).into()) }
     }
 
     /// Creates a command on behalf of the caller.
@@ -500,4 +559,13 @@ impl Caller {
         let by = self.actor();
         Command { account: self.account, by, origin: request.origin.clone(), expect, action }
     }
+}
+
+/// Most sessions come from no provider, and cost no lookup.
+fn find_confinement(
+    view: &View,
+    account: AccountId,
+    session: &Session,
+) -> Result<Option<GroupId>, Rejection> {
+    if session.method.via().is_none() { Ok(None) } else { access::confinement(view, account, session.id) }
 }

@@ -47,6 +47,7 @@ reading! {
     ReadResources = permission::READ_RESOURCES;
     ReadClients = permission::READ_CLIENTS;
     ReadWebhooks = permission::READ_WEBHOOKS;
+    ReadOrganizations = permission::READ_ORGANIZATIONS;
     ReadImports = permission::WRITE_IMPORTS;
     ReadPasswordSource = permission::EVERYTHING;
     Check = permission::CHECK;

@@ -29,6 +29,7 @@ mod login;
 mod networks;
 mod objects;
 mod offboarding;
+mod organizations;
 mod preview;
 mod print;
 mod providers;
@@ -79,6 +80,9 @@ pub(super) enum ManageCommand {
     /// Manage groups and their members.
     #[command(alias = "groups", after_help = groups::EXAMPLES)]
     Group(Connected<groups::GroupCommand>),
+    /// Manage organizations: your customers, with their members, invitations and domains.
+    #[command(aliases = ["organizations", "org"], after_help = organizations::EXAMPLES)]
+    Organization(Connected<organizations::OrganizationCommand>),
     /// Manage roles, and assign them.
     #[command(alias = "roles", after_help = roles::EXAMPLES)]
     Role(Connected<roles::RoleCommand>),
@@ -147,6 +151,10 @@ impl ManageCommand {
             }
             Self::Group(args) => {
                 groups::run(&mut Connection::open(&args.connection).await?, args.command).await
+            }
+            Self::Organization(args) => {
+                Box::pin(organizations::run(&mut Connection::open(&args.connection).await?, args.command))
+                    .await
             }
             Self::Role(args) => {
                 roles::run(&mut Connection::open(&args.connection).await?, args.command).await

@@ -42,6 +42,7 @@ mod nodes;
 mod oauth;
 mod offboarding;
 mod onboarding;
+mod organizations;
 mod page;
 mod password_source;
 mod passwords;
@@ -161,6 +162,12 @@ pub use oauth::{ApplicationToken, DeviceAuthorization, DeviceFlow};
 pub use offboarding::{Offboarding, OffboardingItem};
 pub use onboarding::{
     Attributes, InvitationDetails, InvitationExtras, PasswordlessUser, UserExtras, UserFilter,
+};
+pub use organizations::{
+    OrganizationAuditRecord, OrganizationDirectory, OrganizationDirectoryWithKey, OrganizationDomain,
+    OrganizationGrant, OrganizationGroup, OrganizationInvitation, OrganizationMember, OrganizationProvider,
+    OrganizationProviderSettings, OrganizationRole, OrganizationRoleSettings, OrganizationSettings,
+    OrganizationView, Organizations, ProviderRoles, TxtRecord, UserOrganization,
 };
 pub use page::{Page, Pages};
 pub use password_source::{NewPasswordSource, PasswordSource, PasswordSourceState};

@@ -11,13 +11,21 @@ pub(super) fn page_of(names: &Names<'_>, name: &Name) -> Option<String> {
         Kind::Directory => "directories",
         Kind::Provider => "identity-providers",
         Kind::Group => "groups",
+        Kind::Organization => "organizations",
         Kind::Role => "roles",
         Kind::Webhook => "webhooks",
-        Kind::Subject | Kind::Recipient | Kind::Node | Kind::System | Kind::AccountKey | Kind::Anonymous => {
+        Kind::Subject
+        | Kind::Recipient
+        | Kind::Node
+        | Kind::System
+        | Kind::AccountKey
+        | Kind::Anonymous
+        | Kind::Staff => {
             return None;
         }
     };
     let exists =
         name.text.is_some() && (!name.is_deleted || (name.kind == Kind::User && !name.is_kept_login));
-    (exists && names.may_read(name.kind)).then(|| format!("/console/{}/{list}/{}", names.account, name.id))
+    (exists && names.may_read(name.kind) && !names.is_of_organization(name))
+        .then(|| format!("/console/{}/{list}/{}", names.account, name.id))
 }

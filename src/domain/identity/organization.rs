@@ -13,7 +13,7 @@
 pub mod access;
 pub mod authority;
 mod command;
-pub(crate) mod confinement;
+pub mod confinement;
 pub mod domains;
 pub mod groups;
 pub mod invitations;

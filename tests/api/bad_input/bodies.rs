@@ -8,7 +8,10 @@ use super::{Proofs, is_refused};
 use crate::requests::{Sample, Things};
 
 /// Members that may be left out of the sample requests.
-const OPTIONAL: [&str; 21] = [
+const OPTIONAL: [&str; 24] = [
+    "administrator",
+    "max_members",
+    "skip_dns",
     "expires_at",
     "create",
     "passwords",
@@ -44,7 +47,8 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     let is_large = matches!(
         sample.name.split('/').nth(4),
         Some("clients" | "identity-providers" | "networks" | "openid")
-    ) || sample.name.ends_with("/{review}/decisions");
+    ) || sample.name.ends_with("/{review}/decisions")
+        || sample.name.contains("{organization}/identity-providers");
     let limit_kib = match (members.contains_key("config"), is_large) {
         (true, _) => 2_048,
         (_, true) => 1_024,
@@ -71,6 +75,7 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     let may_be_empty = [
         "POST /api/apikeys/user/{user}",
         "POST /v1/cluster/step-down",
+        "POST /v1/accounts/{account}/organizations/{organization}/domains/{domain}/verify",
         "POST /v1/accounts/{account}/users/{user}/factors/totp",
     ];
     if sample.path.contains("/keys") || may_be_empty.contains(&sample.name) {

@@ -19,6 +19,7 @@ mod mails;
 mod native;
 mod offboarding;
 mod onboarding;
+mod organizations;
 mod password_source;
 mod providers;
 mod provisioning;

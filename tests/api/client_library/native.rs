@@ -78,6 +78,7 @@ async fn every_operation_has_a_method_that_works() {
     super::onboarding::users(&root.account()).await;
     super::end_dates::set_and_remove(&root.account()).await;
     Box::pin(super::governance::call_all(&root.account())).await;
+    Box::pin(super::organizations::call_all(&root.account())).await;
     super::provisioning::call_all(&root.account()).await;
     super::resources::call_all(&root.account()).await;
     super::workloads::call_all(&root.account()).await;

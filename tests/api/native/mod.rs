@@ -15,6 +15,7 @@ mod listing;
 mod lockout;
 mod names;
 mod onboarding;
+mod organizations;
 mod people;
 mod programs;
 mod reading;

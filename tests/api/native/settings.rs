@@ -27,6 +27,7 @@ fn defaults() -> Value {
         "users_change_email": true,
         "strict_delegation": false,
         "status_lists": false,
+        "organization_roles": [],
         "keep_deleted_logins": false,
         "retention": {"acts_for_s": 400 * 86_400, "checks": 10_000},
     })

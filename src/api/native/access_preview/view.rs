@@ -164,7 +164,8 @@ impl Names<'_> {
             Way::Everyone => ("everyone", None, None),
             Way::Direct => ("direct", None, None),
             Way::Group(id) => {
-                let name = group::find(self.rows, self.account, *id)?.map(|row| row.value.name.to_string());
+                let name =
+                    group::find_any(self.rows, self.account, *id)?.map(|row| row.value.name.to_string());
                 ("group", Some(UuidText::new(id)), name)
             }
             Way::Role(name) => ("role", None, Some(name.to_string())),

@@ -22,7 +22,7 @@ pub(super) struct NewAccessReview {
     /// The client IDs of up to 50 applications.
     #[schema(max_items = 50)]
     applications: Option<Vec<String>>,
-    /// The IDs or names of up to 50 groups.
+    /// The IDs or names of up to 50 groups. The ID of an organization stands for its members.
     #[schema(max_items = 50)]
     groups: Option<Vec<String>>,
     /// Whether to review administrative roles, and the cluster's operators.
@@ -131,7 +131,7 @@ impl NewAccessReview {
                 .insert(found.ok_or_else(|| references::unknown("application", &text, "applications"))?);
         }
         for text in self.groups.unwrap_or_default() {
-            settings.groups.insert(references::group(rows, account, &text, "groups")?);
+            settings.groups.insert(references::group_or_organization(rows, account, &text, "groups")?);
         }
         Ok(settings)
     }

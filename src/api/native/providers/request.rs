@@ -1,5 +1,7 @@
 //! The request body that creates or changes an identity provider. The console's form is parsed by it too.
 
+mod of_organization;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -22,6 +24,7 @@ use crate::fields::{AsciiWord, ClientIdText, PasswordText, Title};
 use crate::http::Patch;
 use crate::http::problem::Problem;
 use crate::secret::Secret;
+pub use of_organization::{ProviderChange, build_creation, build_update};
 
 /// The settings of an identity provider. `null` restores the default of a list, and removes `groups`.
 #[derive(Deserialize, ToSchema)]
@@ -198,7 +201,7 @@ pub struct ProviderRequest {
 /// The same with the fields that a new provider requires.
 #[derive(Deserialize)]
 #[serde(transparent)]
-pub(super) struct NewProviderRequest(pub(super) ProviderRequest);
+pub(in crate::native) struct NewProviderRequest(pub(in crate::native) ProviderRequest);
 
 /// Each sign-in sets the user's memberships in the mapped groups, and in no others.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -207,7 +210,7 @@ pub(super) struct NewProviderRequest(pub(super) ProviderRequest);
 pub(super) struct GroupClaim {
     /// The name of the claim. Default: `groups`.
     pub(super) claim: Option<String>,
-    /// The ID of a group for each value of the claim: at most 100.
+    /// The ID of a group for each value of the claim: at most 100. For the provider of an organization, the name of a role.
     pub(super) map: BTreeMap<String, String>,
     /// Whether `claim` is a path through objects and lists, such as `realm_access.roles`. If it ends at an object, the keys are the
     /// values. Not for SAML. Default: `false`.

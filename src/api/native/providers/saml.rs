@@ -44,12 +44,31 @@ impl ProviderRequest {
         account: AccountId,
         kind: ProviderKind,
     ) -> Result<(), Problem> {
-        if let (ProviderKind::Saml, Patch::Set(url), None, None) =
-            (kind, &self.metadata_url, &self.metadata, &self.certificates)
-        {
+        if let Some(url) = self.url_to_fetch(kind) {
             self.metadata = Some(fetch_metadata(app, account, url).await?);
         }
         Ok(())
+    }
+
+    /// The same for the provider of an organization, whose URL must be public.
+    pub(super) async fn fetch_metadata_of_organization(
+        &mut self,
+        app: &App,
+        account: AccountId,
+        kind: ProviderKind,
+    ) -> Result<(), Problem> {
+        if let Some(url) = self.url_to_fetch(kind) {
+            let url = ProviderUrl::parse_with_query(METADATA_URL, url.trim())?;
+            let xml = app.fetch_organization_metadata(account, url.as_str(), METADATA_URL).await?;
+            ProviderMetadata::parse(METADATA_URL, &xml)?;
+            self.metadata = Some(xml);
+        }
+        Ok(())
+    }
+
+    fn url_to_fetch(&self, kind: ProviderKind) -> Option<&str> {
+        let Patch::Set(url) = &self.metadata_url else { return None };
+        (kind == ProviderKind::Saml && self.metadata.is_none() && self.certificates.is_none()).then_some(url)
     }
 
     /// What is left out of the metadata, unless the request has its own certificates.

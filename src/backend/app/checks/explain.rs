@@ -125,7 +125,7 @@ impl Narrator<'_> {
 
     fn name_group(&self, id: GroupId) -> Result<String, Rejection> {
         let may_read = self.caller.holds(self.current, READ_GROUPS)?;
-        let found = group::find(self.permit.rows(), self.permit.account(), id)?.filter(|_| may_read);
+        let found = group::find_any(self.permit.rows(), self.permit.account(), id)?.filter(|_| may_read);
         Ok(found.map_or_else(|| id.to_string(), |row| row.value.name.to_string()))
     }
 

@@ -30,7 +30,7 @@ impl AccessReader {
                 (Kind::Application, Some(id.to_string()), name)
             }
             Entitlement::Group(id) => {
-                let name = group::find(rows, account, *id)?.map(|row| row.value.name.to_string());
+                let name = group::find_any(rows, account, *id)?.map(|row| row.value.name.to_string());
                 (Kind::Group, Some(id.to_string()), name)
             }
             Entitlement::Role(name) => (Kind::Role, Some(name.to_string()), Some(name.to_string())),

@@ -21,6 +21,7 @@ use crate::domain::federation::{FederationCommand, ProviderKind, ProviderRef};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{ClientId, ClientSetting, NewClient};
 use crate::domain::openid::options::ClientOption;
+use crate::domain::organization::{Change, OrganizationCommand};
 use crate::domain::saml::key::{self, NewKey, Owner, SamlKey};
 use crate::domain::saml::{Certificate, SamlCommand};
 use crate::domain::{AccountId, Action, Noun, Rejection, SamlKeyId, Sealed, Timestamp};
@@ -161,12 +162,16 @@ impl App {
 }
 
 fn new_saml_provider(action: &Action) -> Option<ProviderRef> {
-    let Action::Federation(
+    let (Action::Federation(
         FederationCommand::CreateProvider(new)
         | FederationCommand::CreateProviderWithOptions { new, .. }
         | FederationCommand::CreateHiddenProvider { new, .. }
         | FederationCommand::CreateProviderWithFlags { new, .. },
-    ) = action
+    )
+    | Action::Organization(OrganizationCommand::Change {
+        change: Change::CreateProvider { new, .. },
+        ..
+    })) = action
     else {
         return None;
     };

@@ -9,7 +9,8 @@ use crate::mail::link::LinkCommand;
 use crate::openid::OpenIdCommand;
 use crate::{AccountId, Action, Context, GroupId, Principal, Read, Rejection, SessionId, openid};
 
-pub(crate) fn denial() -> Rejection {
+/// The rejection of such a session outside its organization.
+pub fn denial() -> Rejection {
     Rejection::Forbidden("a sign-in without your organization's identity provider".to_owned())
 }
 

@@ -42,6 +42,17 @@ pub fn is_member(rows: &dyn Read, account: AccountId, organization: GroupId, use
         && super::exists(rows, account, organization)
 }
 
+/// Whether the user is a member, or has left the organization.
+pub fn is_or_was_member(
+    rows: &dyn Read,
+    account: AccountId,
+    organization: GroupId,
+    user: UserId,
+) -> Result<bool, Rejection> {
+    Ok(is_member(rows, account, organization, user)
+        || leaving::find(rows, account, organization, user)?.is_some())
+}
+
 pub fn is_administrator(rows: &dyn Read, account: AccountId, organization: GroupId, user: UserId) -> bool {
     tables::ORGANIZATION_ADMIN.has(rows, account, &member_key(organization, user))
         && is_member(rows, account, organization, user)
