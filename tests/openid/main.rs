@@ -30,6 +30,7 @@ mod mappings;
 mod metadata;
 mod offboarding;
 mod optimistic;
+mod organizations;
 mod other_browsers;
 mod pages;
 mod promotions;

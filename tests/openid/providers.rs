@@ -8,6 +8,7 @@ mod imported;
 mod kinds;
 mod linking;
 mod mock;
+mod organizations;
 mod policies;
 mod removed;
 mod requests;
@@ -56,8 +57,8 @@ struct Stage {
 impl Stage {
     async fn new(nodes: u16) -> Self {
         let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(Forward::default()));
-        let settings =
-            "outbound_allow = ['127.0.0.1']\nheartbeat = '100ms'\nelection_min = '1s'\nelection_max = '2s'\n";
+        let settings = "outbound_allow = ['127.0.0.1']\norganization_outbound_allow = ['127.0.0.1']\n\
+            heartbeat = '100ms'\nelection_min = '1s'\nelection_max = '2s'\n";
         let prepared = Prepared::new(folder.path(), nodes, &format!("{settings}{}", support::ldap::LISTEN));
         let starting = (0..usize::from(nodes)).map(async |node| {
             let by = Arc::clone(&clock) as Arc<dyn Clock>;

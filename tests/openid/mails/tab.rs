@@ -6,30 +6,30 @@ use support::harness::OPENID_BASE;
 
 use super::text;
 
-pub(super) struct Tab {
-    browser: Browser,
+pub(crate) struct Tab {
+    pub(crate) browser: Browser,
     /// A path of the cluster, or the URL of an application.
-    pub(super) url: String,
-    pub(super) status: u16,
-    pub(super) page: String,
+    pub(crate) url: String,
+    pub(crate) status: u16,
+    pub(crate) page: String,
 }
 
 impl Tab {
-    pub(super) fn new(client: &Client) -> Self {
+    pub(crate) fn new(client: &Client) -> Self {
         Self { browser: Browser::new(client), url: String::new(), status: 0, page: String::new() }
     }
 
-    pub(super) async fn open(&mut self, url: &str) -> &mut Self {
+    pub(crate) async fn open(&mut self, url: &str) -> &mut Self {
         self.go("GET", url, &[]).await
     }
 
     /// Sends the first form of the page with these values.
-    pub(super) async fn submit(&mut self, typed: &[(&str, &str)]) -> &mut Self {
+    pub(crate) async fn submit(&mut self, typed: &[(&str, &str)]) -> &mut Self {
         let action = self.attribute_after("<form method=\"post\" action=\"");
         self.submit_to(&action, typed).await
     }
 
-    pub(super) async fn submit_to(&mut self, action: &str, typed: &[(&str, &str)]) -> &mut Self {
+    pub(crate) async fn submit_to(&mut self, action: &str, typed: &[(&str, &str)]) -> &mut Self {
         let fields = hidden(&self.page);
         let fields = fields.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         let path = format!("{}/{action}", self.url.split('?').next().unwrap().rsplit_once('/').unwrap().0);
@@ -37,7 +37,7 @@ impl Tab {
     }
 
     /// Follows the link with this text.
-    pub(super) async fn follow(&mut self, label: &str) -> &mut Self {
+    pub(crate) async fn follow(&mut self, label: &str) -> &mut Self {
         let (before, _) =
             self.page.split_once(&format!("\">{label}</a>")).unwrap_or_else(|| panic!("{}", self.page));
         let url = before.rsplit_once("href=\"").unwrap().1.replace("&#38;", "&");
@@ -45,16 +45,16 @@ impl Tab {
     }
 
     /// The URL of the main button.
-    pub(super) fn way_on(&self) -> String {
+    pub(crate) fn way_on(&self) -> String {
         self.attribute_after("<a class=\"button primary\" href=\"")
     }
 
-    pub(super) async fn go_on(&mut self) -> &mut Self {
+    pub(crate) async fn go_on(&mut self) -> &mut Self {
         self.open(&self.way_on()).await
     }
 
     #[track_caller]
-    pub(super) fn says(&mut self, words: &str) -> &mut Self {
+    pub(crate) fn says(&mut self, words: &str) -> &mut Self {
         assert!(self.page.contains(words), "no {words:?} at {}: {}", self.url, self.page);
         self
     }
@@ -65,7 +65,7 @@ impl Tab {
         rest.split('"').next().unwrap().replace("&#38;", "&")
     }
 
-    pub(super) async fn go(&mut self, mut method: &str, url: &str, form: &[(&str, &str)]) -> &mut Self {
+    pub(crate) async fn go(&mut self, mut method: &str, url: &str, form: &[(&str, &str)]) -> &mut Self {
         let mut url = url.to_owned();
         loop {
             url.strip_prefix(OPENID_BASE).unwrap_or(&url).clone_into(&mut self.url);

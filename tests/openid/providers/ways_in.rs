@@ -1,8 +1,8 @@
 //! Every way in against the events that end access, on each of three nodes. `docs/reference/revocation.md` has the rules.
 
 use Way::{
-    AccessToken, ApiToken, AppPassword, Bind, Bound, Password, Provider, ProviderToken, ProxyCookie,
-    RefreshToken, Saml, Sso,
+    AccessToken, ApiToken, AppPassword, Bind, Bound, OrganizationToken, Password, Provider, ProviderToken,
+    ProxyCookie, RefreshToken, Saml, Sso,
 };
 use conclave_ldap::ResultCode;
 use serde_json::{Value, json};
@@ -21,6 +21,8 @@ const NODES: usize = 3;
 enum Way {
     ApiToken,
     AccessToken,
+    /// An access token for an organization.
+    OrganizationToken,
     RefreshToken,
     ProxyCookie,
     /// A new code for a browser that has signed in with the password.
@@ -39,6 +41,7 @@ enum Way {
 const ALL: &[Way] = &[
     ApiToken,
     AccessToken,
+    OrganizationToken,
     RefreshToken,
     ProxyCookie,
     Sso,
@@ -65,6 +68,7 @@ fn all_but(closed: &[Way]) -> Vec<Way> {
 fn histories() -> Vec<Vec<Event>> {
     const MEMBER: &str = "/groups/STAFF/members/users/ann";
     const PROVIDER: &str = "/identity-providers/oidc";
+    const IN_ACME: &str = "/organizations/acme/members/ann";
     let require_mfa =
         |required| json!({"second_factor": {"required": required, "grace_days": 0}, "confirm": true});
     let origins = |origin| json!({"proxy": {"origins": [origin]}});
@@ -97,6 +101,11 @@ fn histories() -> Vec<Vec<Event>> {
             ("PATCH", PROVIDER, json!({"enabled": false}), all_but(&[ProviderToken, Provider])),
             ("PATCH", PROVIDER, json!({"enabled": true}), all_but(&[ProviderToken])),
         ],
+        vec![
+            ("DELETE", IN_ACME, none(), all_but(&[OrganizationToken])),
+            ("PUT", IN_ACME, json!({}), all_but(&[OrganizationToken])),
+        ],
+        vec![("DELETE", "/organizations/acme", none(), all_but(&[OrganizationToken]))],
         vec![("PATCH", PROVIDER, json!({"exclusive": true}), all_but(&[Sso, Saml, Bound, Password, Bind]))],
         vec![
             ("PATCH", "/clients/wiki", origins("https://other.test"), all_but(&[ProxyCookie])),
@@ -110,6 +119,7 @@ struct Holder<'s> {
     stage: &'s Stage,
     api_token: String,
     access_token: String,
+    organization_token: String,
     refresh_token: String,
     provider_token: String,
     app_password: String,
@@ -151,6 +161,17 @@ impl Stage {
         (staff, format!("uid=ann,ou=people,{}", mail.json["ldap"]["base_dn"].as_str().unwrap()))
     }
 
+    /// Makes ann a member of Acme, and returns her access token at an application that requires an organization.
+    async fn sign_in_to_acme(&self, browser: &mut Browser) -> String {
+        self.api("POST", "/organizations", json!({"slug": "acme", "name": "Acme"})).await.is(201);
+        self.api("PUT", "/organizations/acme/members/ann", json!({})).await.is(200);
+        let settings = json!({"organizations": "required", "access": {"groups": ["Staff"]}});
+        let product = Application::of(&self.client, &self.account, settings).await;
+
+        let back = open(browser, &product.request(&[])).await.unwrap_err();
+        product.redeem(1, &code_in(&back)).await.is(200).text("access_token")
+    }
+
     /// The URL at which a new browser leaves after ann's visit to the provider.
     async fn visit_as_ann(&self) -> Option<String> {
         let mut browser = self.browser();
@@ -174,6 +195,7 @@ impl<'s> Holder<'s> {
 
         let mut browser = stage.browser();
         let tokens = application.redeem(0, &application.sign_in(&mut browser, "ann").await).await.is(200);
+        let organization_token = stage.sign_in_to_acme(&mut browser).await;
         let mut site = Site::of_wiki(client, account);
         site.sign_in(&mut browser, "ann").await;
 
@@ -192,6 +214,7 @@ impl<'s> Holder<'s> {
             stage,
             api_token,
             access_token,
+            organization_token,
             refresh_token,
             provider_token,
             app_password,
@@ -214,6 +237,7 @@ impl<'s> Holder<'s> {
         match way {
             ApiToken => client.get(node, account.at("/users/me")).by(&self.api_token).await.status == 200,
             AccessToken => application.userinfo(node, &self.access_token).await.status == 200,
+            OrganizationToken => application.userinfo(node, &self.organization_token).await.status == 200,
             RefreshToken => application.refresh(node, &self.refresh_token).await.status == 200,
             ProxyCookie => self.site.fetch("/").await.status == 200,
             Sso => has_code(open(&mut self.browser, &application.request(&[("prompt", "none")])).await.err()),
