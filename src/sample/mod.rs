@@ -8,6 +8,7 @@ mod access_policies;
 mod administrator;
 mod company;
 mod connections;
+mod customers;
 mod employees;
 mod governance;
 mod lifecycle;
@@ -68,6 +69,7 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     }
     let administrator = Administrator::sign_in(node.http_address(), password).await?;
     administrator.provision_contractors().await?;
+    administrator.add_customers(password).await?;
     administrator.limit_administrator().await?;
     administrator.provision_aws().await?;
     administrator.confirm_offboardings().await?;

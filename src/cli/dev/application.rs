@@ -29,6 +29,7 @@ use super::parsed_mail::ParsedMail;
 use super::{good, random_password};
 use crate::ask::{Answer, ask_as, ask_by_form, ask_until_served};
 use crate::domain::openid::cli_client;
+use crate::http::json::set;
 use crate::http::query::{decode, encode};
 use crate::secret::Secret;
 
@@ -38,6 +39,9 @@ pub(super) struct Application {
     pub(super) account: String,
     pub(super) client: String,
     secret: String,
+    /// Whether its users can switch between their organizations.
+    #[serde(default)]
+    has_organizations: bool,
 }
 
 /// The default callback paths of libraries.
@@ -68,6 +72,7 @@ impl Application {
         account: &str,
         login: &str,
         password: &Secret<String>,
+        has_organizations: bool,
     ) -> io::Result<Self> {
         let body = json!({ "login": login, "password": password.expose() }).to_string();
         let path = format!("/v1/accounts/{account}/sign-in");
@@ -81,10 +86,16 @@ impl Application {
             .checked_add(super::DEMO_ABOVE)
             .map(|port| format!("http://localhost:{port}/callback"));
         let uris: Vec<_> = own.into_iter().chain(uris.concat()).collect();
-        let body = json!({
+        let mut body = json!({
             "id": "demo", "name": "Demo application", "redirect_uris": uris,
             "logout_uris": ["http://localhost/", "http://127.0.0.1/"],
         });
+        if has_organizations {
+            set(&mut body, "organizations", "optional");
+            set(&mut body, "organization_sign_up", true);
+            // Its tokens may list the organizations of their own user.
+            set(&mut body, "api_access", json!({"user": []}));
+        }
         let path = format!("/v1/accounts/{account}/clients");
         let made =
             good(&ask_until_served(node, "POST", &path, Some(&token), Some(&body.to_string())).await?)?;
@@ -95,7 +106,7 @@ impl Application {
         // The response is 409 if the setup has created it.
         ask_until_served(node, "POST", &path, Some(&token), Some(&cli.to_string())).await?;
         let (client, secret) = (text(&made, "id"), text(&made, "client_secret"));
-        let application = Self { account: account.to_owned(), client, secret };
+        let application = Self { account: account.to_owned(), client, secret, has_organizations };
         let mut file =
             OpenOptions::new().create(true).write(true).truncate(true).mode(0o600).open(folder.join(FILE))?;
         file.write_all(serde_json::to_string(&application)?.as_bytes())?;
@@ -133,13 +144,22 @@ struct Visitor {
     /// The claims of the ID token.
     claims: Vec<(String, String)>,
     userinfo: Vec<(String, String)>,
+    /// The slug and the name of each organization of the user.
+    organizations: Vec<(String, String)>,
 }
 
 impl Visitor {
     fn name(&self) -> &str {
-        let claim = |wanted: &str| self.userinfo.iter().find(|(claim, _)| claim == wanted);
-        let found = ["name", "preferred_username", "email", "sub"].into_iter().find_map(claim);
-        found.map_or("", |(_, value)| value.as_str())
+        let names = ["name", "preferred_username", "email", "sub"];
+        names.into_iter().find_map(|name| self.claim(name)).unwrap_or_default()
+    }
+
+    fn claim(&self, wanted: &str) -> Option<&str> {
+        self.userinfo.iter().find(|(claim, _)| claim == wanted).map(|(_, value)| value.as_str())
+    }
+
+    fn is_in(&self, slug: &str) -> bool {
+        self.claim("org_name") == Some(slug)
     }
 }
 
@@ -164,6 +184,8 @@ struct Page<'p> {
     error: Option<&'p str>,
     visitor: Visitor,
     settings: Vec<(&'static str, String)>,
+    /// The pages of the organization that the user has signed in to.
+    organization_url: Option<String>,
     has_inbox: bool,
 }
 
@@ -224,7 +246,7 @@ impl Site {
                 response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/css"));
                 response
             }
-            "/sign-in" => self.sign_in(&own, visitor.zip(known).filter(|_| !is_signed_in)),
+            "/sign-in" => self.sign_in(&own, query, visitor.zip(known).filter(|_| !is_signed_in)),
             // From a second tab, or after the Back button.
             "/callback" if is_signed_in => redirect("/"),
             "/callback" => match self.callback(&own, query, visitor).await {
@@ -278,15 +300,18 @@ impl Site {
         let settings =
             ["Issuer", "Client ID", "Client secret", "Redirect URI"].into_iter().zip(values).collect();
         let status = if error.is_some() { StatusCode::BAD_REQUEST } else { StatusCode::OK };
-        page(
-            status,
-            &Page { error, visitor: visitor.unwrap_or_default(), settings, has_inbox: self.inbox.is_some() },
-        )
+
+        let visitor = visitor.unwrap_or_default();
+        let Application { account, client, .. } = &self.application;
+        let organization_url = visitor
+            .claim("org_name")
+            .map(|slug| format!("{}/me/{account}/organizations/{slug}?client_id={client}", self.issuers));
+        page(status, &Page { error, visitor, settings, organization_url, has_inbox: self.inbox.is_some() })
     }
 
     /// Redirects the browser to the cluster, with the state that it must return. A browser has one cookie, so a second
-    /// tab joins the `pending` sign-in.
-    fn sign_in(&self, own: &str, pending: Option<(String, Visitor)>) -> Response {
+    /// tab joins the `pending` sign-in. To switch the organization, `query` names one.
+    fn sign_in(&self, own: &str, query: &str, pending: Option<(String, Visitor)>) -> Response {
         let (Ok(state), Ok(verifier)) = (random_password(), random_password()) else {
             return StatusCode::INTERNAL_SERVER_ERROR.into_response();
         };
@@ -296,15 +321,19 @@ impl Site {
 
         let challenge = URL_SAFE_NO_PAD.encode(digest::digest(&digest::SHA256, verifier.as_bytes()));
         let back = format!("{own}/callback");
-        let parameters = [
+        let api_scope = if self.application.has_organizations { " conclave" } else { "" };
+        let scope = format!("openid profile email roles{api_scope}");
+        let organization = query.strip_prefix("organization=").and_then(|slug| decode(slug, true));
+        let mut parameters = vec![
             ("response_type", "code"),
             ("client_id", &self.application.client),
             ("redirect_uri", &back),
-            ("scope", "openid profile email roles"),
+            ("scope", &scope),
             ("state", &state),
             ("code_challenge", &challenge),
             ("code_challenge_method", "S256"),
         ];
+        parameters.extend(organization.as_deref().map(|slug| ("organization", slug)));
         let to = format!("{}/authorize?{}", self.issuer(), encode(&parameters));
         let mut visitors = self.visitors();
         if visitors.len() >= MAX_VISITORS {
@@ -347,13 +376,27 @@ impl Site {
 
         let id_token = text(&tokens, "id_token");
         let claims = members(&payload(&id_token).ok_or("The token response has no valid ID token.")?);
-        let visitor = Visitor { verifier: String::new(), id_token, claims, userinfo };
+        let organizations = self.list_organizations(&token).await;
+        let visitor = Visitor { verifier: String::new(), id_token, claims, userinfo, organizations };
         // The state was in URLs, so it is no longer a secret.
         let id = random_password().map_err(|error| error.to_string())?.expose().clone();
         let mut visitors = self.visitors();
         visitors.remove(&state);
         visitors.insert(id.clone(), visitor);
         Ok(id)
+    }
+
+    /// Empty if the API denies the token, as after a sign-in through an organization's own provider.
+    async fn list_organizations(&self, token: &Secret<String>) -> Vec<(String, String)> {
+        if !self.application.has_organizations {
+            return Vec::new();
+        }
+
+        let path = format!("/v1/accounts/{}/users/me/organizations", self.application.account);
+        let list = self.call_nodes(0, |node| ask_as(node, "GET", &path, Some(token), None)).await;
+        let list = list.unwrap_or_default();
+        let items = list.get("items").and_then(Value::as_array).into_iter().flatten();
+        items.map(|one| (text(one, "slug"), text(one, "name"))).collect()
     }
 
     /// Sends a request to one node after the other, from the index `first` on, until one is available.

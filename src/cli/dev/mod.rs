@@ -339,7 +339,7 @@ async fn sign_up(node: SocketAddr, folder: &Path) -> Result<(String, Option<Appl
         201 => {
             let user: Value = serde_json::from_str(&answer.body).unwrap_or_default();
             let account = user.get("accountId").and_then(Value::as_str).unwrap_or("(unknown)");
-            let application = Application::create(node, folder, account, ROOT_EMAIL, &password).await;
+            let application = Application::create(node, folder, account, ROOT_EMAIL, &password, false).await;
             let application = application.map_err(|error| DevError::SignUp(error.to_string()))?;
             let text = format!(
                 "\n  The first root user. The password is shown only now, so write it down:\n    \

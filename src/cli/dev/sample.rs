@@ -73,13 +73,15 @@ pub(super) async fn credentials(
     };
     let account = AccountId::DEFAULT;
     let application =
-        Application::create(node, directory, account.as_str(), SAMPLE_ADMINISTRATOR, &password).await;
+        Application::create(node, directory, account.as_str(), SAMPLE_ADMINISTRATOR, &password, true).await;
     let application = application.map_err(|error| DevError::Sample(error.into()))?;
     fs::write(directory.join(MARKER), "").map_err(|error| DevError::Sample(error.into()))?;
     let text = format!(
         "\n  The administrator of Fernway. All sample users have this password; it is shown only now:\n    \
          account   {account}\n    email     {SAMPLE_ADMINISTRATOR}@example.com\n    password  {}\n  \
-         To try access requests, sign in as the employee ines.costa, and as her team lead marta.weber.\n",
+         To try access requests, sign in as the employee ines.costa, and as her team lead marta.weber.\n  \
+         To try organizations, sign in to the demo application as carla.ferri@consulting.example, who works for\n  \
+         the customers Acme and Globex, or as Acme's administrator alma.reyes@acme.example.\n",
         password.expose()
     );
     Ok((text, Some(application)))
