@@ -166,7 +166,9 @@ impl Values<'_> {
             "target" => Some(target.to_owned()),
             "domain" => names::id_in(target, "domain/").map(str::to_owned),
             // `organization/ID name require=aal2`
-            "settings" => Some(target.split(' ').skip(1).collect::<Vec<_>>().join(", ")),
+            "settings" => {
+                Some(target.split(' ').skip(1).map(describe_setting).collect::<Vec<_>>().join(", "))
+            }
             "value" => {
                 let is_value = |word: &&str| Kind::of_word(word).is_none() && !FILLERS.contains(word);
                 Some(target.split(' ').filter(is_value).collect::<Vec<_>>().join(" "))
@@ -263,7 +265,10 @@ impl Values<'_> {
     }
 
     fn name(&self, name: &Name, has_noun: bool) -> Vec<Part> {
-        let (action, noun) = (self.record.action.as_str(), name.kind.noun());
+        let action = self.record.action.as_str();
+        // The customers of a product read the events of their organization too.
+        let is_scim_client = name.kind == Kind::Directory && action.starts_with("organization.");
+        let noun = if is_scim_client { "SCIM client" } else { name.kind.noun() };
         let article = if matches!(name.kind, Kind::Client | Kind::Organization) { "an" } else { "a" };
         // "Deleted a deleted group" would say it twice.
         let is_binding = action.starts_with("binding.");
@@ -304,6 +309,19 @@ impl Values<'_> {
 
 fn plain(text: impl Into<String>) -> Part {
     Part { text: text.into(), is_name: false }
+}
+
+/// A changed setting of an organization, in the words of its pages.
+fn describe_setting(word: &str) -> String {
+    match word.split_once('=') {
+        Some(("require", "aal1")) => "MFA optional".to_owned(),
+        Some(("require", "aal2")) => "MFA required".to_owned(),
+        Some(("require", "phr")) => "passkey required".to_owned(),
+        Some(("require_sso", "true")) => "SSO required".to_owned(),
+        Some(("require_sso", "false")) => "SSO optional".to_owned(),
+        Some(("max_members", limit)) => format!("member limit {limit}"),
+        Some(_) | None => word.to_owned(),
+    }
 }
 
 /// `record/42` becomes "record 42".

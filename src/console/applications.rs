@@ -26,6 +26,8 @@ mod tested_user;
 mod tile;
 mod users;
 
+use conclave_cluster::state::View;
+
 use super::forms::{ask_first, by_api};
 use super::frame::{Frame, Section, Undo};
 use super::members::quoted;
@@ -41,9 +43,10 @@ use crate::app::read_budget::BudgetClass;
 use crate::domain::authority::permission;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::client::{self, Client, ClientId, ClientSetting};
-use crate::domain::{AccountId, Action, Resource, Stored, level};
+use crate::domain::{AccountId, Action, Rejection, Resource, Stored, level};
 use crate::http::problem::Problem;
 use crate::upload::SMALL_FILE;
+use kind::Kind;
 pub(super) use secrets::needs_secret;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -189,4 +192,9 @@ async fn delete(page: &Page<'_>) -> Answer {
     page.execute(action).await?;
     let message = format!("The application {} was deleted.", quoted(client.name.as_str()));
     page.done(&format!("/console/{}/applications", page.account), &message, None)
+}
+
+/// Whether users sign in to the application, unlike to an API or a machine-to-machine client.
+pub(super) fn admits_users(rows: &View, account: AccountId, client: &Client) -> Result<bool, Rejection> {
+    Ok(!matches!(Kind::of(rows, account, client)?, Kind::Machine | Kind::Api))
 }

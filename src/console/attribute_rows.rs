@@ -12,12 +12,21 @@ use crate::api::native::user_attributes;
 use crate::domain::user::attributes::Attributes;
 use crate::http::query;
 
-#[derive(Default, Template)]
+#[derive(Clone, Default, Template)]
 #[template(path = "attribute_rows.html", config = "pages/askama.toml")]
 pub(super) struct AttributeRows {
     rows: Vec<Row>,
     error: Option<String>,
-    is_of_resource: bool,
+    owner: Owner,
+}
+
+/// Whose attributes they are, which decides the hint.
+#[derive(Clone, Copy, Default)]
+enum Owner {
+    #[default]
+    User,
+    Resource,
+    Organization,
 }
 
 impl HtmlSafe for AttributeRows {}
@@ -66,7 +75,11 @@ impl AttributeRows {
 
     /// The same rows with the hint for a resource.
     pub(super) fn for_resource(self) -> Self {
-        Self { is_of_resource: true, ..self }
+        Self { owner: Owner::Resource, ..self }
+    }
+
+    pub(super) fn for_organization(self) -> Self {
+        Self { owner: Owner::Organization, ..self }
     }
 
     /// The attributes. If a row is invalid, keeps the error and returns `None`.

@@ -20,7 +20,7 @@ use crate::domain::authority::permission;
 use crate::domain::directory::{self, Directory, activity, groups, users};
 use crate::domain::{ServiceId, Stored, service};
 use crate::http::problem::Problem;
-pub(super) use keys::Expiry;
+pub(super) use keys::{Expiry, WARN_BEFORE};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

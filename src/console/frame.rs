@@ -12,6 +12,7 @@ pub(super) use super::navigation::{Section, home};
 use super::page::Page;
 use super::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
 use crate::api::openid::redirect;
+use crate::api::openid::texts::choose;
 use crate::api::openid::visit::{cookie, cookie_name, is_secure, set_cookie};
 use crate::api::ui::notice::{NOTICE, set_notice_cookie};
 use crate::api::{Answer, reply};
@@ -160,6 +161,10 @@ pub(super) fn notice(page: &Page<'_>) -> Option<Notice> {
 
 /// The error page for a problem. A user without a session is redirected to the sign-in page.
 pub(super) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
+    if let Some(response) = super::confinement::render(problem, choose(&[Some(asked.languages)])) {
+        return response;
+    }
+
     let sign_in = problem.extra().get(SIGN_IN).and_then(Value::as_str);
     let fields = problem.extra().get(FIELDS).and_then(Value::as_array);
     if let (Some(to), None) = (sign_in, fields) {

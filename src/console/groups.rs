@@ -21,10 +21,12 @@ use super::effective_access::{AssignedApplications, MemberCounts, MembersHeader}
 use super::frame::{Frame, Section, Undo};
 use super::listed::{ListQuery, Listed, PAGE, find_matches};
 use super::members::{BATCH, Cursor, FieldInput, Members, find, find_role};
+use super::organizations::find_page_of_group;
 use super::page::{Page, page};
 use super::picker;
 use super::time::Moment;
 use crate::api::call::{Call, bad_id};
+use crate::api::openid::redirect;
 use crate::api::{Answer, Route};
 use crate::app::permit::ReadGroups;
 use crate::app::read_budget::BudgetClass;
@@ -195,6 +197,12 @@ async fn list(page: &Page<'_>) -> Answer {
 }
 
 async fn group_page(page: &Page<'_>) -> Answer {
+    // Bindings, reviews and audit records link here with the ID of any group.
+    if let Ok(id) = page.call.parameter("group").parse()
+        && let Some(url) = find_page_of_group(page, id)?
+    {
+        return redirect(&url);
+    }
     show_group(page, None).await
 }
 

@@ -28,6 +28,8 @@ const TOPICS: &[(&str, &str)] = &[
     ("/groups/{group}/bind", "docs/administer/roles-on-resources.md"),
     ("/groups", "docs/administer/groups-and-roles.md"),
     ("/new-group", "docs/administer/groups-and-roles.md"),
+    ("/organization", "docs/administer/b2b.md"),
+    ("/new-organization", "docs/administer/b2b.md"),
     ("/roles/{role}/bind", "docs/administer/roles-on-resources.md"),
     ("/roles", "docs/administer/groups-and-roles.md"),
     ("/new-role", "docs/administer/groups-and-roles.md"),

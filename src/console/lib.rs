@@ -24,6 +24,7 @@ mod calendar;
 mod check;
 mod cluster;
 mod configurations;
+mod confinement;
 mod controls;
 mod credential_authors;
 mod directories;
@@ -44,6 +45,7 @@ mod members;
 mod navigation;
 mod numbers;
 mod offboarding;
+mod organizations;
 mod overview;
 mod own_names;
 mod page;
@@ -115,6 +117,7 @@ pub fn routes() -> Vec<Route> {
         user::routes(),
         offboarding::routes(),
         groups::routes(),
+        organizations::routes(),
         roles::routes(),
         effective_access::routes(),
         applications::routes(),

@@ -21,6 +21,7 @@ pub(super) enum Section {
     /// For those who may invite, but not open [`Section::Users`].
     Invitations,
     Groups,
+    Organizations,
     Roles,
     Services,
     Providers,
@@ -90,6 +91,13 @@ const GROUPS: [(&str, &[Link]); 5] = [
             link(Section::Users, "/users", "Users", "user", permission::READ_USERS),
             link(Section::Invitations, "/invitations", "Invitations", "mail", permission::INVITE_USERS),
             link(Section::Groups, "/groups", "Groups", "group", permission::READ_GROUPS),
+            link(
+                Section::Organizations,
+                "/organizations",
+                "Organizations",
+                "building",
+                permission::READ_ORGANIZATIONS,
+            ),
             link(Section::Roles, "/roles", "Roles", "role", permission::READ_ROLES),
             link(
                 Section::Services,
@@ -199,6 +207,9 @@ pub(super) fn elsewhere(page: &Page<'_>) -> Result<Vec<(String, String)>, Proble
 /// The start page of a user: the console. A user who may not see it gets My apps, or the profile if there is no tile.
 pub(super) fn home(view: &View, caller: &Caller) -> Result<String, Rejection> {
     let account = caller.account();
+    if caller.confinement().is_some() {
+        return Ok(format!("/me/{account}/organizations"));
+    }
     if !groups(view, caller, |permission| caller.holds_ignoring_policies(view, permission))?.is_empty() {
         return Ok(format!("/console/{account}"));
     }

@@ -108,7 +108,7 @@ struct Summary {
 }
 
 /// How long a failure shows in the status. Successful sign-ins are not stored with the provider, so none clears it.
-const RECENT: Lifetime = Lifetime::from_secs(3_600);
+pub(super) const RECENT: Lifetime = Lifetime::from_secs(3_600);
 
 impl Summary {
     fn new(page: &Page<'_>, provider: &Provider) -> Result<Self, Problem> {

@@ -11,7 +11,7 @@ use warp::http::header::{AUTHORIZATION, COOKIE, HeaderName, HeaderValue, ORIGIN}
 use warp::http::{HeaderMap, StatusCode};
 use warp::reply::Response;
 
-use super::withheld;
+use super::{confinement, withheld};
 use crate::api::Api;
 use crate::api::access::{Access, Authorized};
 use crate::api::call::Call;
@@ -105,6 +105,7 @@ impl SignedIn {
         let used = if is_refresh(call) { None } else { Some(api.app.seal_use(&view, account, &browser)?) };
 
         let signed = Self { view, account, issuer, browser, caller, used };
+        confinement::check(call, &signed)?;
         withheld::check(call, &signed)?;
         Ok(signed)
     }

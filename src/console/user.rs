@@ -31,6 +31,7 @@ use super::export::must_see;
 use super::frame::{Frame, Section};
 use super::members::{FieldInput, called, email_or_login};
 use super::offboarding::{self, OffboardingPanel};
+use super::organizations::UserOrganizations;
 use super::page::{Page, page};
 use super::picker::Picker;
 use super::roles::held::HeldRoles;
@@ -138,6 +139,7 @@ struct UserPage {
     /// The field for another user whose roles are copied.
     copying: Picker,
     groups: Option<Groups>,
+    organizations: Option<UserOrganizations>,
     powers: Powers,
     attributes: AttributeList,
     applications: Option<Applications>,
@@ -352,6 +354,7 @@ async fn show_user(page: &Page<'_>, mut invalid: Option<InvalidInput>) -> Answer
         roles: HeldRoles::new(page, about.principal(), &about.path, InvalidInput::at("role", &mut invalid))?,
         copying: memberships::pick_colleague(page, InvalidInput::at("colleague", &mut invalid))?,
         groups: Groups::new(&about, &mut invalid)?,
+        organizations: UserOrganizations::new(page, user)?,
         powers,
         attributes: AttributeList::new(&about)?,
         applications: Applications::new(&about)?,

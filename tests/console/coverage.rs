@@ -9,6 +9,7 @@ use support::console::Visitor;
 use support::form::{Form, unescape};
 use support::harness::{Account, Own, PASSWORD};
 use support::mailbox::Mailbox;
+use support::organizations::Customer;
 use support::phone::Phone;
 
 use crate::cluster::{admin, enter, token};
@@ -147,6 +148,10 @@ async fn furnish(cluster: &Own, account: &Account) {
     account.send(cluster, 0, "PATCH", "/clients/disabled", json!({"enabled": false})).await.is(200);
     let provider = support::providers::saml_settings("saml");
     account.send(cluster, 0, "POST", "/identity-providers", provider).await.is(201);
+    let customer = Customer::create(cluster, account).await;
+    customer.create_group(cluster).await;
+    let domains = format!("/organizations/{}/domains", customer.id);
+    account.send(cluster, 0, "POST", &domains, json!({"domain": "pending.test"})).await.is(201);
     account.send(cluster, 0, "PUT", "/networks/office", json!({"ranges": ["203.0.113.0/24"]})).await.is(201);
     let policy = json!({"applications": ["active"], "except_groups": ["Staff"], "outside": ["office"], "require": "aal2"});
     account.send(cluster, 0, "PUT", "/access-policies/mfa", policy).await.is(201);

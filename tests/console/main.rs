@@ -43,6 +43,7 @@ mod invitations;
 mod mail;
 mod me;
 mod offboarding;
+mod organizations;
 mod overview;
 mod pickers;
 mod preview;

@@ -40,7 +40,7 @@ const EVENTS: &[Event] = &[
         .changes(),
     Event::new("organization.delete-directory", "Directory of an organization deleted", "tree")
         .target("organization/ID directory/ID")
-        .done("{actor} deleted a directory in {the organization}"),
+        .done("{actor} deleted a SCIM client in {the organization}"),
     Event::new("organization.delete-group", "Group of an organization deleted", "group")
         .target("organization/ID group/ID")
         .done("{actor} deleted a group in {the organization}"),

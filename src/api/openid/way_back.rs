@@ -166,10 +166,20 @@ pub async fn find_named(
     account: AccountId,
 ) -> Result<Option<(String, String)>, Problem> {
     let Named { client_id: Some(id), .. } = call.query()? else { return Ok(None) };
+    find_by_id(api, call, account, &id).await
+}
+
+/// The same for a client ID from elsewhere.
+pub async fn find_by_id(
+    api: &Api,
+    call: &Call,
+    account: AccountId,
+    id: &str,
+) -> Result<Option<(String, String)>, Problem> {
     let visit = Visit::new(api, call, account.as_str()).await?;
     let Named { site, .. } = query::parse(stored(&visit)).unwrap_or_default();
 
-    let application = Application::find(&visit, Some(&id), site.as_deref())?;
+    let application = Application::find(&visit, Some(id), site.as_deref())?;
     Ok(application.and_then(|application| Some((application.url?, application.name))))
 }
 

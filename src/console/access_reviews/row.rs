@@ -153,7 +153,7 @@ fn name_subjects(page: &Page<'_>, subjects: &[ReviewSubject]) -> String {
             Some(client::find(page.view, page.account, id).ok()??.value.name.to_string())
         }
         ReviewSubject::Group(id) => {
-            Some(group::find(page.view, page.account, *id).ok()??.value.name.to_string())
+            Some(group::find_any(page.view, page.account, *id).ok()??.value.name.to_string())
         }
         ReviewSubject::Administrators => Some("Administrator rights".to_owned()),
     };

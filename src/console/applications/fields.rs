@@ -10,6 +10,7 @@ use crate::controls::Input::{Checks, Choice, Code, Duration, Json, Lines, Roles,
 use crate::controls::{FLAG, Field, Values};
 use crate::domain::authority::permission;
 use crate::domain::openid::client::{Client, ClientType, GrantType};
+use crate::domain::organization::access::Mode;
 use crate::domain::{level, service};
 use crate::http::problem::Problem;
 use crate::page::Page;
@@ -49,6 +50,8 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
     fields.retain(|field| field.name != KEEPS_NO_ACCOUNTS.name || level >= level::ACCOUNTLESS_CLIENTS);
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
 
+    let of_organizations = [ORGANIZATIONS.name, ORGANIZATION_SIGN_UP.name];
+    fields.retain(|field| !of_organizations.contains(&field.name) || level >= level::ORGANIZATIONS);
     if is_fapi {
         fields.retain(|field| tab != Tab::ApiAccess && !FIXED_BY_FAPI.contains(&field.name));
         if let Some(field) = fields.iter_mut().find(|field| field.name == GRANT_TYPES.name) {
@@ -74,6 +77,9 @@ pub(super) fn named(names: &str) -> Vec<Field> {
 pub(super) fn values_of(page: &Page<'_>, rows: &View, client: &Client) -> Result<Values, Problem> {
     let json = client_json(rows, page.account, client)?;
     let mut values = Values::of_json(&ALL.map(|(_, field)| field), &json);
+    if values.text(ORGANIZATIONS.name).is_empty() {
+        values.set(ORGANIZATIONS.name, Mode::Off.name());
+    }
     api_access::show(&mut values, &json);
     compatibility::show(&mut values, &json);
     proxy::add_values(&mut values, &json);
@@ -101,7 +107,7 @@ const FIXED_BY_FAPI: [&str; 8] = [
     compatibility::REDIRECT_PREFIXES.name,
 ];
 
-const ALL: [(Tab, Field); 59] = [
+const ALL: [(Tab, Field); 61] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -113,6 +119,8 @@ const ALL: [(Tab, Field); 59] = [
     (Tab::Flows, KEEPS_NO_ACCOUNTS),
     (Tab::Flows, PKCE),
     (Tab::Flows, CONSENT),
+    (Tab::Flows, ORGANIZATIONS),
+    (Tab::Flows, ORGANIZATION_SIGN_UP),
     (Tab::Flows, REQUIRE_PAR),
     (Tab::Flows, ALLOW_HTTP),
     (Tab::Tokens, ACCESS_TOKEN_SECONDS),
@@ -255,6 +263,22 @@ const GRANT_TYPES: Field = Field::new(
     "Grant types",
     Checks(&[CODE_GRANT, REFRESH_GRANT, (GrantType::DeviceCode.name(), "Device flow")]),
     "The flows in which a user signs in.",
+);
+const ORGANIZATIONS: Field = Field::new(
+    "organizations",
+    "Organizations",
+    Choice(&[
+        (Mode::Off.name(), "Off"),
+        (Mode::Optional.name(), "Optional"),
+        (Mode::Required.name(), "Required"),
+    ]),
+    "Users sign in for one of their organizations, which tokens name in org_id, org_name and org_roles. For an API, those roles then count for its scopes.",
+);
+const ORGANIZATION_SIGN_UP: Field = Field::new(
+    "organization_sign_up",
+    "Users can create an organization",
+    FLAG,
+    "A user without one names it at sign-in, and becomes its administrator.",
 );
 const REQUIRE_PAR: Field = Field::new(
     "require_pushed_authorization_requests",

@@ -179,7 +179,8 @@ impl Table {
     }
 
     fn name_group(&self, id: GroupId) -> Result<String, Rejection> {
-        let found = group::find(self.permit.rows(), self.permit.account(), id)?.filter(|_| self.names_groups);
+        let found =
+            group::find_any(self.permit.rows(), self.permit.account(), id)?.filter(|_| self.names_groups);
         Ok(found.map_or_else(|| id.to_string(), |row| row.value.name.to_string()))
     }
 }

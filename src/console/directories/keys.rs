@@ -31,7 +31,7 @@ struct NewKey<'k> {
     back: String,
 }
 
-const WARN_BEFORE: Lifetime = Lifetime::from_secs(30 * 86_400);
+pub(crate) const WARN_BEFORE: Lifetime = Lifetime::from_secs(30 * 86_400);
 
 impl Expiry {
     /// `None` as long as a key is valid for more than 30 days.

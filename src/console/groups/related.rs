@@ -10,6 +10,7 @@ use crate::domain::{Action, GroupId, directory};
 use crate::frame::{Section, Undo};
 use crate::http::problem::Problem;
 use crate::members::{FieldInput, quoted};
+use crate::organizations::find_page_of_group;
 use crate::page::Page;
 use crate::picker::{self, DialogTexts, PickerDialog, PickerField, Source, find_group};
 use crate::preview::Question;
@@ -45,6 +46,12 @@ const CHILD: DialogTexts = DialogTexts {
 
 impl GroupLink {
     pub(crate) fn new(page: &Page<'_>, id: GroupId) -> Result<Self, Problem> {
+        if let Some(url) = find_page_of_group(page, id)?
+            && let Some(row) = group::find_any(page.view, page.account, id)?
+        {
+            return Ok(Self { id, name: row.value.name.to_string(), page: Some(url) });
+        }
+
         let may_read =
             page.holds(permission::READ_GROUPS)? || page.caller.managed(page.view)?.groups.contains(&id);
         Ok(match group::find(page.view, page.account, id)?.filter(|_| may_read) {

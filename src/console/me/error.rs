@@ -13,12 +13,12 @@ use crate::api::openid::redirect;
 use crate::api::openid::texts::{Texts, choose, fill};
 use crate::api::openid::visit::{cookie, cookie_name};
 use crate::api::{Answer, Api};
-use crate::assets;
 use crate::domain::{AccountId, Label, Principal, Rejection};
 use crate::frame::{html, pair};
 use crate::http::failures::DENIED_BY_POLICY;
 use crate::http::problem::{Asked, OUTCOME_UNKNOWN, Problem};
 use crate::signed_in::{FIELDS, SIGN_IN, SIGN_IN_FIRST};
+use crate::{assets, confinement};
 
 /// A page with one message.
 #[derive(Template)]
@@ -55,13 +55,13 @@ impl<'p> Card<'p> {
         title: &'p str,
         text: &'p str,
     ) -> Result<Self, Problem> {
-        let styles = frame::styles(me)?;
+        let styles = frame::styles(me.page.view, me.page.account)?;
         Ok(Self { t: me.t, styles, icon, title, text, sign_in: None, form: None, link: None, request: None })
     }
 }
 
 /// Adds the language to a problem. It comes from the rows of this node, because the cluster may be unavailable.
-pub(super) fn in_language(api: &Api, call: &Call, problem: Problem) -> Problem {
+pub(crate) fn in_language(api: &Api, call: &Call, problem: Problem) -> Problem {
     let Ok(account) = AccountId::parse(call.parameter("account")) else { return problem };
     let view = api.app.cluster.view();
     let is_secure = api.app.openid_address().is_some_and(|url| url.starts_with("https://"));
@@ -85,6 +85,10 @@ pub(crate) fn render(problem: &Problem, asked: &Asked<'_>) -> Response {
         return redirect(to).unwrap_or_default();
     }
     let t = choose(&[member(LANGUAGE).and_then(Value::as_str), Some(asked.languages)]);
+    if let Some(response) = confinement::render(problem, t) {
+        return response;
+    }
+
     let (title, text) = words(t, problem);
     let account = asked.path.split('/').nth(2).and_then(|id| AccountId::parse(id).ok());
     let me =

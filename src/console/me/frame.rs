@@ -2,6 +2,7 @@
 
 use askama::Template;
 use askama::filters::HtmlSafe;
+use conclave_cluster::state::View;
 use serde::Deserialize;
 
 use super::Me;
@@ -29,6 +30,7 @@ pub(super) enum Tab {
     Requests,
     Approvals,
     Reviews,
+    Organizations,
 }
 
 /// The shared parts of a page.
@@ -66,6 +68,8 @@ pub(super) struct TopBar {
     console: Option<String>,
     /// Users who are signed in to other accounts in this browser: the start page of each, and a label.
     elsewhere: Vec<(String, String)>,
+    /// Whether the session is good for one organization alone.
+    is_confined: bool,
     tabs: Vec<TabLink>,
     languages: [&'static Texts; ALL.len()],
 }
@@ -92,6 +96,7 @@ impl Tab {
             Self::Requests => "/requests",
             Self::Approvals => "/approvals",
             Self::Reviews => "/reviews",
+            Self::Organizations => "/organizations",
         }
     }
 
@@ -111,6 +116,7 @@ impl Tab {
             Self::Requests => t.requests.title,
             Self::Approvals => t.requests.approvals,
             Self::Reviews => t.reviews,
+            Self::Organizations => t.my_organizations,
         }
     }
 }
@@ -123,6 +129,7 @@ impl Frame {
             .as_ref()
             .map_or(host_of(&page.issuer.endpoints), |(brand, _)| brand.name.as_str())
             .to_owned();
+        let is_confined = page.caller.confinement().is_some();
         let top_bar = TopBar {
             t,
             site: site.clone(),
@@ -134,7 +141,8 @@ impl Frame {
             login: readable(&me.user.login()),
             console: Some(home(page.view, page.caller)?).filter(|home| home.starts_with("/console/")),
             elsewhere: navigation::elsewhere(page)?,
-            tabs: list_tabs(me, tab),
+            is_confined,
+            tabs: if is_confined { Vec::new() } else { list_tabs(me, tab)? },
             languages: ALL,
         };
         Ok(Self {
@@ -146,13 +154,19 @@ impl Frame {
             top_bar,
             notice: notice(page),
             once: page.app.draw_id(&page.call.request_once())?.to_string(),
-            styles: styles(me)?,
+            styles: styles(page.view, page.account)?,
             script: SCRIPT,
         })
     }
+
+    /// For a page that has tabs of its own.
+    pub(super) fn without_tabs(mut self) -> Self {
+        self.top_bar.tabs.clear();
+        self
+    }
 }
 
-fn list_tabs(me: &Me<'_>, current: Tab) -> Vec<TabLink> {
+fn list_tabs(me: &Me<'_>, current: Tab) -> Result<Vec<TabLink>, Problem> {
     let page = me.page;
     let requests =
         run_if_cheap(|| access_request::count_own_pending(page.view, page.account, me.user.id, me.now));
@@ -162,6 +176,7 @@ fn list_tabs(me: &Me<'_>, current: Tab) -> Vec<TabLink> {
     // `None` leaves a tab out. One that could not be counted is shown without a number, because something may wait there.
     let if_any = |count: usize| (count > 0).then_some(count);
     let optional = [
+        (Tab::Organizations, super::organizations::has_any(me)?.then_some(0)),
         (Tab::Requests, requests.and_then(Result::ok).unwrap_or(Some(0))),
         (Tab::Approvals, approvals.and_then(Result::ok).map_or(Some(0), if_any)),
         (Tab::Reviews, reviews.and_then(Result::ok).map_or(Some(0), if_any)),
@@ -169,13 +184,12 @@ fn list_tabs(me: &Me<'_>, current: Tab) -> Vec<TabLink> {
 
     let all = Tab::ALL.into_iter().map(|tab| (tab, Some(0))).chain(optional);
     let shown = all.filter(|(tab, count)| count.is_some() || *tab == current);
-    shown.map(|(tab, count)| (tab.path(), tab.label(me.t), tab == current, count.unwrap_or(0))).collect()
+    Ok(shown.map(|(tab, count)| (tab.path(), tab.label(me.t), tab == current, count.unwrap_or(0))).collect())
 }
 
 /// The URLs of the style sheet and of the brand's colors.
-pub(super) fn styles(me: &Me<'_>) -> Result<Vec<String>, Problem> {
-    let account = me.page.account;
-    let brand = settings::brand(me.page.view, account)?.filter(|(brand, _)| brand.color.is_some());
+pub(crate) fn styles(rows: &View, account: AccountId) -> Result<Vec<String>, Problem> {
+    let brand = settings::brand(rows, account)?.filter(|(brand, _)| brand.color.is_some());
     let colors = brand.map(|(_, revision)| format!("/oidc/{account}/colors.css?{RELEASE}/{revision}"));
     Ok([assets::PUBLIC_STYLE.path().to_owned()].into_iter().chain(colors).collect())
 }

@@ -14,6 +14,7 @@ mod edit;
 pub(super) mod error;
 mod frame;
 mod language;
+pub(super) mod organizations;
 mod profile;
 pub(super) mod request_entry;
 mod requests;
@@ -33,6 +34,7 @@ use crate::domain::user::{self, User};
 use crate::domain::{Label, Principal, Stored, Timestamp};
 use crate::http::problem::Problem;
 use frame::Tab;
+pub(super) use frame::styles;
 use time::When;
 
 /// Declares the route of a page. The handler gets a [`Me`], and every error carries the language of its reader.
@@ -78,6 +80,7 @@ pub(super) fn routes() -> Vec<Route> {
         me!(GET "/me/{account}/reviews" => reviews::list),
         me!(GET "/me/{account}/reviews/{review}" => reviews::show),
         me!(POST "/me/{account}/reviews/{review}" => reviews::decide),
+        me!(GET "/me/{account}/organizations" => organizations::list),
         me!(GET "/me/{account}/data" => data::show),
         me!(GET "/me/{account}/export" => data::export).budget(BudgetClass::Unlimited),
         me!(GET "/me/{account}/delete" => data::confirm_deletion),
@@ -119,14 +122,18 @@ impl<'p> Me<'p> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use std::fs;
 
     use crate::api::ui::icons::symbol;
 
     #[test]
     fn templates_escape_all_texts_and_have_no_english_of_their_own() {
-        let entries = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/me/pages")).unwrap();
+        check_templates("me/pages");
+    }
+
+    pub(crate) fn check_templates(directory: &str) {
+        let entries = fs::read_dir(format!("{}/{directory}", env!("CARGO_MANIFEST_DIR"))).unwrap();
         let paths = entries.map(|entry| entry.unwrap().path());
         let paths: Vec<_> =
             paths.filter(|path| path.extension().is_some_and(|kind| kind == "html")).collect();
@@ -142,7 +149,8 @@ mod tests {
             let outside = |text: &str, open: &str, close: &str| -> String {
                 text.split(open).map(|part| part.split_once(close).map_or(part, |(_, rest)| rest)).collect()
             };
-            let words = outside(&outside(&outside(&text, "{%", "%}"), "{{", "}}"), "<", ">");
+            let words =
+                outside(&outside(&outside(&outside(&text, "{#", "#}"), "{%", "%}"), "{{", "}}"), "<", ">");
             assert!(!words.contains(char::is_alphabetic), "{words} in {}", path.display());
         }
     }

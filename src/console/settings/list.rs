@@ -402,7 +402,7 @@ pub(super) static TOKENS: [Field; 2] = [
 pub(super) static BRANDING: [Field; 6] = [
     Field::new(
         "name",
-        "Organization name",
+        "Display name",
         Text("Fernway"),
         "Shown on hosted pages, in emails and in authenticator apps.",
     )
