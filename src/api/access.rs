@@ -45,6 +45,8 @@ pub enum Need {
     Permission(&'static str),
     /// A permission, unless the path names the caller itself.
     PermissionForOthers(&'static str),
+    /// A permission, unless the caller administers the organization in the path. Others get 404.
+    InOrganization(&'static str),
     /// A scope of the token.
     Scope(&'static str),
 }

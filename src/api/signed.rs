@@ -185,7 +185,9 @@ pub struct OrOwn<W>(PhantomData<W>);
 impl<W: Writing> Writing for OrOwn<W> {
     const NEED: Need = match W::NEED {
         Need::Permission(permission) => Need::PermissionForOthers(permission),
-        need @ (Need::Nothing | Need::PermissionForOthers(_) | Need::Scope(_)) => need,
+        need @ (Need::Nothing | Need::PermissionForOthers(_) | Need::InOrganization(_) | Need::Scope(_)) => {
+            need
+        }
     };
 }
 

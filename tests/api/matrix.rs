@@ -134,7 +134,8 @@ fn the_page_on_permissions_lists_them_with_their_calls() {
         let (permission, mark) = match need {
             Need::Permission(name) => (name, ""),
             Need::PermissionForOthers(name) => (name, "\\*"),
-            Need::Nothing | Need::Scope(_) => continue,
+            // The page names the routes of one organization together.
+            Need::Nothing | Need::InOrganization(_) | Need::Scope(_) => continue,
         };
         if let Some(path) = route.pattern.strip_prefix("/v1/accounts/{account}") {
             calls.entry(permission).or_default().push(format!("`{} {path}`{mark}", route.method));

@@ -285,7 +285,9 @@ fn security(access: Access) -> Value {
         Access::Operator => json!([{"operator": []}]),
         Access::ClientKey => json!([{"clientKey": []}]),
         Access::BearerOrBody => json!([{"bearer": []}, {}]),
-        Access::Bearer(Need::Nothing | Need::PermissionForOthers(_)) => json!([{"bearer": []}]),
+        Access::Bearer(Need::Nothing | Need::PermissionForOthers(_) | Need::InOrganization(_)) => {
+            json!([{"bearer": []}])
+        }
         Access::Bearer(Need::Permission(name) | Need::Scope(name)) => json!([{"bearer": [name]}]),
     }
 }
@@ -296,6 +298,9 @@ fn needed(access: Access) -> String {
         Access::Bearer(Need::Permission(name)) => format!("Permission: `{name}`."),
         Access::Bearer(Need::PermissionForOthers(name)) => {
             format!("Permission: `{name}`, except for requests about yourself.")
+        }
+        Access::Bearer(Need::InOrganization(name)) => {
+            format!("Permission: `{name}`, except for the organization's administrators.")
         }
         Access::Bearer(Need::Scope(name)) => format!("Scope: `{name}`."),
         Access::Bearer(Need::Nothing)

@@ -207,7 +207,9 @@ pub(super) fn parse_key(
 /// The user, service account or group that a field names.
 pub(super) fn grantee(rows: &View, caller: &Caller, text: &str, field: &str) -> Result<Grantee, Problem> {
     match text.split_once('/') {
-        Some(("groups", name)) => references::group(rows, caller.account(), name, field).map(Grantee::Group),
+        Some(("groups", name)) => {
+            references::any_group(rows, caller.account(), name, field).map(Grantee::Group)
+        }
         Some(("users", name)) => {
             references::user(rows, caller, name, field).map(|id| Grantee::Principal(Principal::User(id)))
         }

@@ -33,8 +33,8 @@ use crate::http::problem::Problem;
 use crate::reply::{Page, PageQuery};
 use crate::signed::{Reader, WriteOrganizations, Writer};
 
-pub(super) const ABOUT: &str = "The customers of your product, each with its own members, roles, SSO and SCIM. The routes of one \
-    organization require `iam:organizations:read` or `iam:organizations:write`, or being its administrator. Others get 404.";
+pub(super) const ABOUT: &str = "The customers of your product, each with its own members, roles, SSO and SCIM. Whoever \
+    may not read an organization gets 404.";
 
 pub(super) fn operations() -> Vec<Operation> {
     let new = json!({"slug": "acme", "name": "Acme", "require": "aal2", "attributes": {"plan": "pro"}});
@@ -59,7 +59,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[403, 409]),
         route!(DELETE "/v1/accounts/{account}/organizations/{organization}" => remove)
             .write("deleteOrganization", "Deletes an organization")
-            .about("This requires `iam:organizations:write`. Its sessions end at once, and its users stay.")
+            .about("Its own administrators cannot do this. Its sessions end at once, and its users stay.")
             .guarded()
             .refuses(&[403]),
         route!(GET "/v1/accounts/{account}/organizations/{organization}/roles" => list_roles)

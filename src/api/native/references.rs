@@ -5,7 +5,7 @@ use conclave_cluster::state::View;
 use crate::app::Caller;
 use crate::domain::mail::invitation::MAX_GROUPS;
 use crate::domain::{
-    AccountId, GroupId, Principal, Read, Rejection, RoleName, ServiceId, UserId, group, named, organization,
+    AccountId, GroupId, Principal, Read, Rejection, RoleName, ServiceId, UserId, group, named,
 };
 use crate::http::problem::Problem;
 
@@ -51,15 +51,10 @@ pub fn group(rows: &View, account: AccountId, text: &str, field: &str) -> Result
     Names { rows, account, me: None }.group(text, field)
 }
 
-/// The same, or an organization by its ID. A slug could be the name of a group too.
-pub fn group_or_organization(
-    rows: &View,
-    account: AccountId,
-    text: &str,
-    field: &str,
-) -> Result<GroupId, Problem> {
+/// The same, or by its ID an organization or one of its groups. A slug could be the name of a group too.
+pub fn any_group(rows: &View, account: AccountId, text: &str, field: &str) -> Result<GroupId, Problem> {
     match text.parse() {
-        Ok(id) if organization::find(rows, account, id)?.is_some() => Ok(id),
+        Ok(id) if group::find_any(rows, account, id)?.is_some() => Ok(id),
         Ok(_) | Err(_) => group(rows, account, text, field),
     }
 }

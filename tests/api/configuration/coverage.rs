@@ -32,6 +32,7 @@ const SECTIONS: &[(&str, &[&str], &[&str])] = &[
 /// A path with one of these segments is no configuration.
 const OTHERS: &[(&str, &[&str])] = &[
     ("about users", &["users", "members", "managed-by", "invitations", "imports", "register", "email"]),
+    ("customers, who change their own settings", &["organizations"]),
     (
         "credentials",
         &[

@@ -51,7 +51,8 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
 
 /// Drops about half of the optional fields.
 fn thinned(runner: &mut TestRunner) -> Value {
-    const REQUIRED: [&str; 27] = [
+    const REQUIRED: [&str; 28] = [
+        "organizations",
         "ranges",
         "applications",
         "require",

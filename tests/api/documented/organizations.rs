@@ -13,8 +13,7 @@ fn at(route: &str) -> String {
 }
 
 pub(super) async fn ask_all(asker: &mut Asker<'_>) {
-    let role = json!({"name": "editor", "description": "Writes documents", "permissions": ["docs:write"]});
-    asker.ask(&at("POST ../roles"), &[], Some(role), 201).await;
+    // An earlier story has created the role.
     asker.ask(&at("PATCH ../settings"), &[], Some(json!({"organization_roles": ["editor"]})), 200).await;
     let user = json!({"name": "maya", "email": "maya@acme.example", "password": PASSWORD});
     asker.ask(&at("POST ../users"), &[], Some(user), 201).await;

@@ -85,7 +85,7 @@ impl OrganizationThings {
             // No sample sends a DNS query.
             ("POST", "verify") => json!({"skip_dns": true}),
             ("POST", "identity-providers") => provider_settings(&name, &json!({})),
-            ("PATCH", "{provider}") => json!({"create": false}),
+            ("PATCH", "{provider}") => json!({"create": true}),
             ("POST", "directories") => json!({"name": name}),
             ("POST", "keys") => json!({"label": "l"}),
             (method, _) => panic!("no sample request for {method} {}", route.pattern),

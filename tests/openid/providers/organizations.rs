@@ -1,5 +1,7 @@
 //! Sign-in through the provider of an organization, whose session is good for that organization alone.
 
+mod native_api;
+
 use conclave::http::query::encode;
 use conclave_saml::testing::{self, TestIdp, TestSignIn};
 use conclave_saml::{Attribute, Form, Kind, Time};

@@ -131,7 +131,7 @@ impl NewAccessReview {
                 .insert(found.ok_or_else(|| references::unknown("application", &text, "applications"))?);
         }
         for text in self.groups.unwrap_or_default() {
-            settings.groups.insert(references::group_or_organization(rows, account, &text, "groups")?);
+            settings.groups.insert(references::any_group(rows, account, &text, "groups")?);
         }
         Ok(settings)
     }

@@ -1,6 +1,6 @@
 //! The callers of the routes below one organization: the account's staff by a permission, and its own administrators.
 //!
-//! Everybody else gets the response for an organization that does not exist. So these routes declare no permission.
+//! Everybody else gets the response for an organization that does not exist.
 
 use std::ops::Deref;
 
@@ -92,7 +92,7 @@ impl Deref for OrganizationWriter {
 }
 
 impl Authorized for OrganizationReader {
-    const ACCESS: Access = Access::Bearer(Need::Nothing);
+    const ACCESS: Access = Access::Bearer(Need::InOrganization(permission::READ_ORGANIZATIONS));
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let signed = Signed::authorize(api, call).await?;
@@ -105,7 +105,7 @@ impl Authorized for OrganizationReader {
 }
 
 impl Authorized for OrganizationWriter {
-    const ACCESS: Access = Access::Bearer(Need::Nothing);
+    const ACCESS: Access = Access::Bearer(Need::InOrganization(permission::WRITE_ORGANIZATIONS));
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let by = Self::resolve(api, call).await?;
@@ -115,7 +115,7 @@ impl Authorized for OrganizationWriter {
 }
 
 impl Authorized for MemberRemover {
-    const ACCESS: Access = Access::Bearer(Need::Nothing);
+    const ACCESS: Access = OrganizationWriter::ACCESS;
 
     async fn authorize(api: &Api, call: &Call) -> Result<Self, Problem> {
         let by = OrganizationWriter::resolve(api, call).await?;

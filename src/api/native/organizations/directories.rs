@@ -58,7 +58,7 @@ pub(super) fn operations() -> Vec<Operation> {
 struct DirectoryView {
     /// The directory's ID.
     id: UuidText,
-    /// The name.
+    /// The name that its administrators gave it.
     name: String,
     /// The base URL of SCIM.
     url: String,

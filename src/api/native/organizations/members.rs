@@ -65,11 +65,11 @@ struct MemberView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     email: Option<StoredEmailText>,
-    /// The first name.
+    /// The user's first name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     first_name: Option<String>,
-    /// The last name.
+    /// The user's last name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     last_name: Option<String>,

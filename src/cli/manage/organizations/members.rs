@@ -49,7 +49,7 @@ pub(crate) struct AddArgs {
 }
 
 const COLUMNS: Columns = &[
-    ("EMAIL", |member| text(member, "email")),
+    ("USER", |member| text(member, if member.get("email").is_some() { "email" } else { "name" })),
     ("ID", |member| text(member, "id")),
     ("ROLES", |member| text(member, "effective_roles")),
     ("ADMINISTRATOR", |member| text(member, "administrator")),

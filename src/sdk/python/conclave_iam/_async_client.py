@@ -6116,6 +6116,915 @@ class AsyncClient(AsyncBaseClient):
         )
         return self._items(call)
 
+    async def add_organization_domain(
+        self,
+        organization: str,
+        body: types.NewOrganizationDomain,
+        **options: Unpack[WriteOptions],
+    ) -> types.OrganizationDomain:
+        """Adds a domain to an organization.
+
+        Publish its `txt_record`, and then verify it. Until then, it reserves nothing. An organization has at most
+        20.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/organizations/{organization}/domains",
+            WriteOptions,
+            options,
+            path_values={"organization": organization},
+            json=body,
+        )
+        return cast("types.OrganizationDomain", await self._json(call))
+
+    async def create_organization(
+        self,
+        body: types.NewOrganization,
+        **options: Unpack[WriteOptions],
+    ) -> types.CustomerOrganization:
+        """Creates an organization.
+
+        It has no members yet. The status is 409 `slug_taken` if another organization has or had the slug.
+        Permission: `iam:organizations:write`.
+        """
+        call = Call("POST", "/v1/accounts/{account}/organizations", WriteOptions, options, json=body)
+        return cast("types.CustomerOrganization", await self._json(call))
+
+    async def create_organization_directory(
+        self,
+        organization: str,
+        body: types.NewOrganizationDirectory,
+        **options: Unpack[WriteOptions],
+    ) -> types.NewOrganizationDirectoryWithKey:
+        """Creates a directory (SCIM client) for an organization, with its first key.
+
+        Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response, and
+        ends when you no longer administer the organization. The directory sees only the organization's members
+        and groups, accepts only addresses at its verified domains, and sets no passwords.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/organizations/{organization}/directories",
+            WriteOptions,
+            options,
+            path_values={"organization": organization},
+            json=body,
+        )
+        return cast("types.NewOrganizationDirectoryWithKey", await self._json(call))
+
+    async def create_organization_directory_key(
+        self,
+        organization: str,
+        directory: str,
+        body: types.ApiKeyRequest | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> types.NewApiKey:
+        """Creates another key for an organization's directory.
+
+        A directory has at most five.
+
+        `organization`: The organization's ID or slug.
+
+        `directory`: The directory's ID or name.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/organizations/{organization}/directories/{directory}/keys",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "directory": directory},
+            json=body,
+        )
+        return cast("types.NewApiKey", await self._json(call))
+
+    async def create_organization_identity_provider(
+        self,
+        organization: str,
+        body: types.NewIdentityProvider,
+        **options: Unpack[WriteOptions],
+    ) -> types.IdentityProvider:
+        """Creates an identity provider for an organization.
+
+        `kind` is `oidc`, `entra`, `google` or `saml`, and its URLs must be public. The organization must have a
+        verified domain: these are the provider's `domains`. It is always `hidden`, and `groups` maps to the
+        account's `organization_roles`. `exclusive` and its options are rejected: use the organization's
+        `require_sso`. A session from this provider is good for this organization alone.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/organizations/{organization}/identity-providers",
+            WriteOptions,
+            options,
+            path_values={"organization": organization},
+            json=body,
+        )
+        return cast("types.IdentityProvider", await self._json(call))
+
+    async def delete_organization(self, organization: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes an organization.
+
+        This requires `iam:organizations:write`. Its sessions end at once, and its users stay.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/organizations/{organization}",
+            ConditionalOptions,
+            options,
+            path_values={"organization": organization},
+        )
+        await self._send(call)
+
+    async def delete_organization_directory(
+        self,
+        organization: str,
+        directory: str,
+        **options: Unpack[WriteOptions],
+    ) -> None:
+        """Deletes a directory of an organization, and its keys.
+
+        The members and groups that it has provisioned stay.
+
+        `organization`: The organization's ID or slug.
+
+        `directory`: The directory's ID or name.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/organizations/{organization}/directories/{directory}",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "directory": directory},
+        )
+        await self._send(call)
+
+    async def delete_organization_identity_provider(
+        self,
+        organization: str,
+        provider: str,
+        **options: Unpack[ConditionalOptions],
+    ) -> None:
+        """Deletes an identity provider of an organization.
+
+        The sessions that it opened end. The members stay.
+
+        `organization`: The organization's ID or slug.
+
+        `provider`: The identity provider's ID.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/organizations/{organization}/identity-providers/{provider}",
+            ConditionalOptions,
+            options,
+            path_values={"organization": organization, "provider": provider},
+        )
+        await self._send(call)
+
+    async def get_organization(self, organization: str, **options: Unpack[ReadOptions]) -> types.CustomerOrganization:
+        """Shows an organization.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+        )
+        return cast("types.CustomerOrganization", await self._json(call))
+
+    async def get_organization_directory(
+        self,
+        organization: str,
+        directory: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationDirectory:
+        """Shows a directory of an organization.
+
+        `organization`: The organization's ID or slug.
+
+        `directory`: The directory's ID or name.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/directories/{directory}",
+            ReadOptions,
+            options,
+            path_values={"organization": organization, "directory": directory},
+        )
+        return cast("types.OrganizationDirectory", await self._json(call))
+
+    async def get_organization_identity_provider(
+        self,
+        organization: str,
+        provider: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.IdentityProvider:
+        """Shows an identity provider of an organization.
+
+        `organization`: The organization's ID or slug.
+
+        `provider`: The identity provider's ID.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/identity-providers/{provider}",
+            ReadOptions,
+            options,
+            path_values={"organization": organization, "provider": provider},
+        )
+        return cast("types.IdentityProvider", await self._json(call))
+
+    async def get_organization_member(
+        self,
+        organization: str,
+        user: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationMember:
+        """Shows a member of an organization.
+
+        `organization`: The organization's ID or slug.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/members/{user}",
+            ReadOptions,
+            options,
+            path_values={"organization": organization, "user": user},
+        )
+        return cast("types.OrganizationMember", await self._json(call))
+
+    async def invite_organization_members(
+        self,
+        organization: str,
+        body: types.NewOrganizationInvitations,
+        **options: Unpack[WriteOptions],
+    ) -> types.SentOrganizationInvitations:
+        """Invites people to an organization by email.
+
+        They may be users already. Only the email has the link, so this requires an SMTP server. The link is valid
+        for 7 days, as long as you administer the organization. A new invitation replaces the organization's
+        earlier one to the same address. An organization can invite at most 100 people a day.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/organizations/{organization}/invitations",
+            WriteOptions,
+            options,
+            path_values={"organization": organization},
+            json=body,
+        )
+        return cast("types.SentOrganizationInvitations", await self._json(call))
+
+    async def join_organization(
+        self,
+        body: types.OrganizationInvitee,
+        **options: Unpack[WriteOptions],
+    ) -> types.UserOrganization:
+        """Accepts an invitation to an organization, as an existing user.
+
+        You must be the user with the invited address. Somebody without a user calls `POST /invitations/accept`.
+        """
+        call = Call("POST", "/v1/accounts/{account}/invitations/join", WriteOptions, options, json=body)
+        return cast("types.UserOrganization", await self._json(call))
+
+    async def list_organization_audit(
+        self,
+        organization: str,
+        *,
+        action: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationAuditRecordPage:
+        """Reads the audit log of an organization, newest first.
+
+        It has the events `organization.*` about this organization. The account's staff appear without a name or
+        an IP address. A page scans a limited part of the account's log, so it can be short or empty and still
+        have a `next`.
+
+        `organization`: The organization's ID or slug.
+
+        `action`: An event type, such as `organization.add-member`; a trailing `*` is a wildcard.
+
+        `since`: Only records from this time on (RFC 3339).
+
+        `until`: Only records before this time (RFC 3339).
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/audit",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"action": action, "since": since, "until": until, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.OrganizationAuditRecordPage", await self._json(call))
+
+    def iter_organization_audit(
+        self,
+        organization: str,
+        *,
+        action: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.OrganizationAuditRecord]:
+        """Yields the items of all pages of `list_organization_audit`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/audit",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"action": action, "since": since, "until": until, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_organization_directories(
+        self,
+        organization: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationDirectoryPage:
+        """Lists the directories (SCIM clients) of an organization.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/directories",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+        )
+        return cast("types.OrganizationDirectoryPage", await self._json(call))
+
+    async def list_organization_directory_keys(
+        self,
+        organization: str,
+        directory: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.ApiKeyPage:
+        """Lists the keys of an organization's directory.
+
+        `organization`: The organization's ID or slug.
+
+        `directory`: The directory's ID or name.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/directories/{directory}/keys",
+            ReadOptions,
+            options,
+            path_values={"organization": organization, "directory": directory},
+        )
+        return cast("types.ApiKeyPage", await self._json(call))
+
+    async def list_organization_domains(
+        self,
+        organization: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationDomainPage:
+        """Lists the domains of an organization.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/domains",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+        )
+        return cast("types.OrganizationDomainPage", await self._json(call))
+
+    async def list_organization_groups(
+        self,
+        organization: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationGroupPage:
+        """Lists the groups of an organization.
+
+        Its SCIM clients create them, and set their members.
+
+        `organization`: The organization's ID or slug.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/groups",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.OrganizationGroupPage", await self._json(call))
+
+    def iter_organization_groups(
+        self,
+        organization: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.OrganizationGroup]:
+        """Yields the items of all pages of `list_organization_groups`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/groups",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_organization_identity_providers(
+        self,
+        organization: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.IdentityProviderPage:
+        """Lists the identity providers of an organization.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/identity-providers",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+        )
+        return cast("types.IdentityProviderPage", await self._json(call))
+
+    async def list_organization_invitations(
+        self,
+        organization: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationInvitationPage:
+        """Lists the pending invitations of an organization.
+
+        `organization`: The organization's ID or slug.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/invitations",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.OrganizationInvitationPage", await self._json(call))
+
+    def iter_organization_invitations(
+        self,
+        organization: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.OrganizationInvitation]:
+        """Yields the items of all pages of `list_organization_invitations`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/invitations",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_organization_members(
+        self,
+        organization: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationMemberPage:
+        """Lists the members of an organization.
+
+        `organization`: The organization's ID or slug.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/members",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.OrganizationMemberPage", await self._json(call))
+
+    def iter_organization_members(
+        self,
+        organization: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.OrganizationMember]:
+        """Yields the items of all pages of `list_organization_members`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/members",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_organization_roles(
+        self,
+        organization: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.OrganizationRolePage:
+        """Lists the roles that an organization can assign.
+
+        These are the account's `organization_roles`.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations/{organization}/roles",
+            ReadOptions,
+            options,
+            path_values={"organization": organization},
+        )
+        return cast("types.OrganizationRolePage", await self._json(call))
+
+    async def list_organizations(
+        self,
+        *,
+        prefix: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.CustomerOrganizationPage:
+        """Lists the organizations, ordered by slug.
+
+        Permission: `iam:organizations:read`.
+
+        `prefix`: Only organizations whose slug begins with this, ignoring case.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations",
+            ReadOptions,
+            options,
+            query={"prefix": prefix, "limit": limit, "cursor": cursor},
+        )
+        return cast("types.CustomerOrganizationPage", await self._json(call))
+
+    def iter_organizations(
+        self,
+        *,
+        prefix: str | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.CustomerOrganization]:
+        """Yields the items of all pages of `list_organizations`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/organizations",
+            ReadOptions,
+            options,
+            query={"prefix": prefix, "limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def list_user_organizations(
+        self,
+        user: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.UserOrganizationPage:
+        """Lists the organizations of a user.
+
+        Permission: `iam:organizations:read`, except for requests about yourself.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+
+        `limit`: The page size: 1 to 200, by default 50.
+
+        `cursor`: `next` from the previous page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/organizations",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return cast("types.UserOrganizationPage", await self._json(call))
+
+    def iter_user_organizations(
+        self,
+        user: str,
+        *,
+        limit: int | None = None,
+        cursor: str | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> AsyncIterator[types.UserOrganization]:
+        """Yields the items of all pages of `list_user_organizations`. `limit` is the page size."""
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/users/{user}/organizations",
+            ReadOptions,
+            options,
+            path_values={"user": user},
+            query={"limit": limit, "cursor": cursor},
+        )
+        return self._items(call)
+
+    async def remove_organization_domain(
+        self,
+        organization: str,
+        domain: str,
+        **options: Unpack[WriteOptions],
+    ) -> None:
+        """Removes a domain from an organization.
+
+        Its identity providers and directories no longer accept addresses there.
+
+        `organization`: The organization's ID or slug.
+
+        `domain`: The part of an email address after the @.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/organizations/{organization}/domains/{domain}",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "domain": domain},
+        )
+        await self._send(call)
+
+    async def remove_organization_member(self, organization: str, user: str, **options: Unpack[WriteOptions]) -> None:
+        """Removes a member from an organization.
+
+        The member's sessions there end, with the roles on and below the organization, and the invitations and
+        SCIM keys that the member has created. Members may remove themselves. The status is 409 `would_lock_out`
+        for the last administrator.
+
+        `organization`: The organization's ID or slug.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/organizations/{organization}/members/{user}",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "user": user},
+        )
+        await self._send(call)
+
+    async def revoke_organization_directory_key(
+        self,
+        organization: str,
+        directory: str,
+        key: str,
+        **options: Unpack[WriteOptions],
+    ) -> None:
+        """Revokes a key of an organization's directory.
+
+        `organization`: The organization's ID or slug.
+
+        `directory`: The directory's ID or name.
+
+        `key`: The API key's ID.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/organizations/{organization}/directories/{directory}/keys/{key}",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "directory": directory, "key": key},
+        )
+        await self._send(call)
+
+    async def revoke_organization_invitation(
+        self,
+        organization: str,
+        invitation: str,
+        **options: Unpack[WriteOptions],
+    ) -> None:
+        """Revokes an invitation to an organization.
+
+        `organization`: The organization's ID or slug.
+
+        `invitation`: The invitation's ID.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/organizations/{organization}/invitations/{invitation}",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "invitation": invitation},
+        )
+        await self._send(call)
+
+    async def set_organization_group_roles(
+        self,
+        organization: str,
+        group: str,
+        body: types.OrganizationGroupRoles,
+        **options: Unpack[WriteOptions],
+    ) -> types.OrganizationGroup:
+        """Replaces the roles that a group gives in its organization.
+
+        `organization`: The organization's ID or slug.
+
+        `group`: The group's ID or name.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/organizations/{organization}/groups/{group}/roles",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "group": group},
+            json=body,
+        )
+        return cast("types.OrganizationGroup", await self._json(call))
+
+    async def set_organization_member(
+        self,
+        organization: str,
+        user: str,
+        body: types.OrganizationMembership,
+        **options: Unpack[WriteOptions],
+    ) -> types.OrganizationMember:
+        """Adds a member to an organization, or replaces its roles.
+
+        Adding a user and changing `expires_at` require `iam:organizations:write`; the organization's
+        administrators invite instead. The status is 409 `would_lock_out` for its last administrator.
+
+        `organization`: The organization's ID or slug.
+
+        `user`: The user's ID, username or email address, or `me` for yourself. Use `by-name/NAME` or `by-id/ID`
+        if the value is ambiguous.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/organizations/{organization}/members/{user}",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "user": user},
+            json=body,
+        )
+        return cast("types.OrganizationMember", await self._json(call))
+
+    async def test_organization_identity_provider(
+        self,
+        organization: str,
+        provider: str,
+        **options: Unpack[ReadOptions],
+    ) -> types.TestedIdentityProvider:
+        """Tests the connection to an identity provider of an organization.
+
+        This reads the discovery document and the signing keys, or for SAML the metadata URL.
+
+        `organization`: The organization's ID or slug.
+
+        `provider`: The identity provider's ID.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/organizations/{organization}/identity-providers/{provider}/test",
+            ReadOptions,
+            options,
+            path_values={"organization": organization, "provider": provider},
+        )
+        return cast("types.TestedIdentityProvider", await self._json(call))
+
+    async def update_organization(
+        self,
+        organization: str,
+        body: types.OrganizationPatch,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.CustomerOrganization:
+        """Changes an organization.
+
+        Its administrators cannot change `attributes` and `max_members`. Enabling `require_sso` requires a session
+        from its identity provider, or `*`. Sessions that do not meet stricter settings end.
+
+        `organization`: The organization's ID or slug.
+        """
+        call = Call(
+            "PATCH",
+            "/v1/accounts/{account}/organizations/{organization}",
+            ConditionalOptions,
+            options,
+            path_values={"organization": organization},
+            json=body,
+        )
+        return cast("types.CustomerOrganization", await self._json(call))
+
+    async def update_organization_identity_provider(
+        self,
+        organization: str,
+        provider: str,
+        body: types.IdentityProviderSettings,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.IdentityProvider:
+        """Changes, disables or enables an identity provider of an organization.
+
+        With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider.
+
+        `organization`: The organization's ID or slug.
+
+        `provider`: The identity provider's ID.
+        """
+        call = Call(
+            "PATCH",
+            "/v1/accounts/{account}/organizations/{organization}/identity-providers/{provider}",
+            ConditionalOptions,
+            options,
+            path_values={"organization": organization, "provider": provider},
+            json=body,
+        )
+        return cast("types.IdentityProvider", await self._json(call))
+
+    async def verify_organization_domain(
+        self,
+        organization: str,
+        domain: str,
+        body: types.DomainVerification | None = None,
+        **options: Unpack[WriteOptions],
+    ) -> types.OrganizationDomain:
+        """Verifies a domain of an organization by its TXT record.
+
+        The status is 409 `domain_not_verified` if the record is not found, and `domain_taken` if another
+        organization or an identity provider of the account has the domain. Keep the record: a domain is suspended
+        when it has been missing for 7 days.
+
+        `organization`: The organization's ID or slug.
+
+        `domain`: The part of an email address after the @.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/organizations/{organization}/domains/{domain}/verify",
+            WriteOptions,
+            options,
+            path_values={"organization": organization, "domain": domain},
+            json=body,
+        )
+        return cast("types.OrganizationDomain", await self._json(call))
+
     async def delete_password_source(self, **options: Unpack[WriteOptions]) -> None:
         """Deletes the password source.
 

@@ -1261,7 +1261,8 @@ ClaimMapping = TypedDict(
 )
 """A claim mapping. It has either `from` or `value`.
 
-`from`: `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`.
+`from`: `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`;
+or `organization.` and one of `id`, `slug`, `name`, `roles` and `attributes.KEY`.
 
 `if_group`: The entry applies only to members of the group with this ID. Requests may use its name.
 
@@ -1306,6 +1307,10 @@ class Client(TypedDict):
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
     """A read-only LDAP tree of its users and groups."""
+    organization_sign_up: NotRequired[bool]
+    """Whether a user without an organization may create one."""
+    organizations: NotRequired[str]
+    """`optional` or `required`, if users sign in to an organization."""
     profile: NotRequired[str]
     """`fapi2` if the FAPI 2.0 Security Profile is enforced."""
     proxy: NotRequired[ClientProxy]
@@ -1549,6 +1554,14 @@ class ClientPatch(TypedDict):
     """The name that users see when they sign in: 1 to 200 characters."""
     open_scopes: NotRequired[list[str] | None]
     """Scopes of the client's `resources` that users get without holding a permission."""
+    organization_sign_up: NotRequired[bool | None]
+    """Whether a user without an organization may create one while signing in. It requires `organizations`. Default:
+    `false`.
+    """
+    organizations: NotRequired[OrganizationsMode | None]
+    """Whether users sign in to one of their organizations, which tokens name in `org_id`. For an API, any value but
+    `off` lets the roles in that organization count for its scopes. Default: `off`.
+    """
     pkce: NotRequired[PkceRequest]
     """`required` (the default), or `optional` for a confidential client whose library does not support PKCE."""
     profile: NotRequired[SecurityProfileRequest | None]
@@ -1976,6 +1989,40 @@ class Credentials(TypedDict):
     """The kind of refresh token: `rotating` (the default) or `fixed`."""
 
 
+class CustomerOrganization(TypedDict):
+    """A customer of your product."""
+
+    attributes: dict[str, Any]
+    """Values for your applications, which the organization's administrators can read but not change."""
+    created_at: str
+    """When it was created (RFC 3339)."""
+    id: str
+    """The organization's ID, which tokens have as `org_id`."""
+    max_members: NotRequired[int]
+    """The most members that it can have. Missing if there is no limit."""
+    name: str
+    """The display name."""
+    require: Literal["aal1", "aal2", "phr"]
+    """How members must sign in: in any way (`aal1`), with MFA (`aal2`), or with a passkey (`phr`)."""
+    require_sso: bool
+    """Whether members must use its identity provider, if they are linked there or have an email address at its
+    domains.
+    """
+    slug: str
+    """Its name in URLs, which tokens have as `org_name`."""
+    updated_at: str
+    """When it was last changed (RFC 3339)."""
+
+
+class CustomerOrganizationPage(TypedDict):
+    """A page of a list."""
+
+    items: list[CustomerOrganization]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
 class DeadLetter(TypedDict):
     answer: str
     """The status and the beginning of the body of the last response."""
@@ -2053,6 +2100,13 @@ class DirectoryPatch(TypedDict):
     """The ID of the identity provider at which its users sign in."""
     trusted_domains: NotRequired[list[str] | None]
     """The complete list. An email address is verified when the directory next sends its user."""
+
+
+class DomainVerification(TypedDict):
+    """How to verify a domain."""
+
+    skip_dns: NotRequired[bool | None]
+    """`true` verifies it without a TXT record, and never checks it again. This requires `*`."""
 
 
 class EarlierAccessRequest(TypedDict):
@@ -2612,7 +2666,9 @@ class IdentityProviderGroups(TypedDict):
     claim: NotRequired[str | None]
     """The name of the claim. Default: `groups`."""
     map: dict[str, str]
-    """The ID of a group for each value of the claim: at most 100."""
+    """The ID of a group for each value of the claim: at most 100. For the provider of an organization, the name of a
+    role.
+    """
     structured: NotRequired[bool | None]
     """Whether `claim` is a path through objects and lists, such as `realm_access.roles`. If it ends at an object,
     the keys are the values. Not for SAML. Default: `false`.
@@ -3685,7 +3741,7 @@ class NewAccessReview(TypedDict):
     due_at: str
     """When it closes: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC."""
     groups: NotRequired[list[str] | None]
-    """The IDs or names of up to 50 groups."""
+    """The IDs or names of up to 50 groups. The ID of an organization stands for its members."""
     name: str
     """The name that reviewers see."""
     undecided: NotRequired[Literal["keep", "remove"] | None]
@@ -3855,6 +3911,14 @@ class NewClient(TypedDict):
     """The name that users see when they sign in: 1 to 200 characters."""
     open_scopes: NotRequired[list[str]]
     """Scopes of the client's `resources` that users get without holding a permission."""
+    organization_sign_up: NotRequired[bool | None]
+    """Whether a user without an organization may create one while signing in. It requires `organizations`. Default:
+    `false`.
+    """
+    organizations: NotRequired[OrganizationsMode | None]
+    """Whether users sign in to one of their organizations, which tokens name in `org_id`. For an API, any value but
+    `off` lets the roles in that organization count for its scopes. Default: `off`.
+    """
     pkce: NotRequired[PkceRequest | None]
     """`required` (the default), or `optional` for a confidential client whose library does not support PKCE."""
     profile: NotRequired[SecurityProfileRequest | None]
@@ -3951,6 +4015,10 @@ class NewClientWithSecret(TypedDict):
     """How the application appears in My apps."""
     ldap: NotRequired[ClientLdap]
     """A read-only LDAP tree of its users and groups."""
+    organization_sign_up: NotRequired[bool]
+    """Whether a user without an organization may create one."""
+    organizations: NotRequired[str]
+    """`optional` or `required`, if users sign in to an organization."""
     profile: NotRequired[str]
     """`fapi2` if the FAPI 2.0 Security Profile is enforced."""
     proxy: NotRequired[ClientProxy]
@@ -4375,6 +4443,71 @@ class NewMailText(TypedDict):
 class NewOperator(TypedDict):
     rights: RightsName
     """`read` views the cluster; `operate` also manages its nodes and operators."""
+
+
+class NewOrganization(TypedDict):
+    """A new organization."""
+
+    attributes: NotRequired[dict[str, Any] | None]
+    """Values for your applications: a JSON object of at most 8 KiB."""
+    max_members: NotRequired[int | None]
+    """The most members that it can have. By default, there is no limit."""
+    name: str
+    """The display name: 1 to 200 characters."""
+    require: NotRequired[Literal["aal1", "aal2", "phr"] | None]
+    """How members must sign in: in any way (`aal1`, the default), with MFA (`aal2`), or with a passkey (`phr`)."""
+    slug: str
+    """Its name in URLs and tokens: 2 to 40 lowercase letters, digits and hyphens. It cannot change, and is never
+    reused.
+    """
+
+
+class NewOrganizationDirectory(TypedDict):
+    """A new directory of an organization."""
+
+    name: str
+    """The name: 1 to 200 characters."""
+
+
+class NewOrganizationDirectoryWithKey(TypedDict):
+    created_at: str
+    """When it was created (RFC 3339)."""
+    id: str
+    """The directory's ID."""
+    name: str
+    """The name."""
+    url: str
+    """The base URL of SCIM."""
+    api_key: str
+    """The API key. It is shown only once."""
+    expires_at: str
+    """When the key expires (RFC 3339). The node setting `api_key_lifetime` or `directory_key_lifetime` caps a longer
+    `expires_in`.
+    """
+    key_id: str
+    """The API key's ID."""
+
+
+class NewOrganizationDomain(TypedDict):
+    """A new domain."""
+
+    domain: str
+    """The part of an email address after the @."""
+
+
+class NewOrganizationInvitations(TypedDict):
+    """New invitations to an organization."""
+
+    administrator: NotRequired[bool | None]
+    """Whether the new members administer the organization. Default: `false`."""
+    application: NotRequired[str | None]
+    """The ID of the application that the email names, and to which the new member continues."""
+    emails: list[str]
+    """The email addresses: at most 100. A string may hold several, as pasted from an email or a spreadsheet."""
+    language: NotRequired[Literal["en", "ar", "cs", "da", "de", "el", "es", "fi", "fr", "he", "hi", "id", "it", "ja", "ko", "nb", "nl", "pl", "pt-BR", "ro", "sv", "tr", "uk", "vi", "zh-Hans", "zh-Hant"] | None]
+    """The language of the email, as a tag such as `de`: one of those of the hosted pages."""
+    roles: NotRequired[list[str]]
+    """The roles of the new members, from the account's `organization_roles`."""
 
 
 class NewPasskey(TypedDict):
@@ -4869,6 +5002,230 @@ class Organization(TypedDict):
     """The URL at which browsers and applications reach the cluster. Default: `public_url`. If the cluster already
     has a URL, it stays, and another one is rejected.
     """
+
+
+class OrganizationAuditRecord(TypedDict):
+    """An event about an organization."""
+
+    action: str
+    """The event type, such as `organization.add-member`."""
+    actor: AuditName
+    """Who did it. All of the account's staff have the type `staff`."""
+    address: NotRequired[str]
+    """The IP address of the request. Missing for the account's staff."""
+    at: str
+    """When it happened (RFC 3339)."""
+    changes: list[AuditChange]
+    """The fields that it changed."""
+    description: str
+    """The event as a sentence, with current names."""
+    success: bool
+    """Whether it succeeded."""
+    targets: list[AuditName]
+    """What it was done to."""
+
+
+class OrganizationAuditRecordPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrganizationAuditRecord]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class OrganizationDirectory(TypedDict):
+    """A system that provisions the members and groups of an organization over SCIM."""
+
+    created_at: str
+    """When it was created (RFC 3339)."""
+    id: str
+    """The directory's ID."""
+    name: str
+    """The name."""
+    url: str
+    """The base URL of SCIM."""
+
+
+class OrganizationDirectoryPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrganizationDirectory]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class OrganizationDomain(TypedDict):
+    """A domain that an organization has claimed. Its subdomains do not belong to it."""
+
+    created_at: str
+    """When it was added (RFC 3339)."""
+    domain: str
+    """The domain, in lower case and ASCII."""
+    missing_since: NotRequired[str]
+    """Since when the record of a verified domain has been missing (RFC 3339)."""
+    status: str
+    """`pending`, `verified` or `suspended`."""
+    txt_record: TxtRecord
+    """The record to publish."""
+    verified_at: NotRequired[str]
+    """When it was verified (RFC 3339)."""
+
+
+class OrganizationDomainPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrganizationDomain]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class OrganizationGroup(TypedDict):
+    """A group that a SCIM client of an organization has created."""
+
+    created_at: str
+    """When it was created (RFC 3339)."""
+    id: str
+    """The group's ID."""
+    name: str
+    """The name, which is unique in the organization."""
+    roles: list[str]
+    """The roles that its members have in the organization."""
+
+
+class OrganizationGroupPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrganizationGroup]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class OrganizationGroupRoles(TypedDict):
+    """The roles of a group."""
+
+    roles: list[str]
+    """The complete list, from the account's `organization_roles`."""
+
+
+class OrganizationInvitation(TypedDict):
+    """A pending invitation to an organization."""
+
+    administrator: bool
+    """Whether the new member administers the organization."""
+    created_at: str
+    """When it was created (RFC 3339)."""
+    email: str
+    """The invited email address."""
+    expires_at: str
+    """When the link expires (RFC 3339)."""
+    id: str
+    """The invitation's ID."""
+    roles: list[str]
+    """The roles of the new member."""
+
+
+class OrganizationInvitationPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrganizationInvitation]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class OrganizationInvitee(TypedDict):
+    """Accepts an invitation to an organization."""
+
+    token: str
+    """The parameter `t` of the link in the email."""
+
+
+class OrganizationMember(TypedDict):
+    """A member of an organization."""
+
+    administrator: bool
+    """Whether the member administers the organization."""
+    created_at: str
+    """When the membership began (RFC 3339)."""
+    effective_roles: list[str]
+    """All roles in the organization, also those from its groups. Tokens have them as `org_roles`."""
+    email: NotRequired[str]
+    """The email address."""
+    expires_at: NotRequired[str]
+    """When the membership ends (RFC 3339)."""
+    first_name: NotRequired[str]
+    """The first name."""
+    id: str
+    """The user's ID."""
+    last_name: NotRequired[str]
+    """The last name."""
+    name: NotRequired[str]
+    """The username."""
+    roles: list[str]
+    """The roles that are assigned to the member directly."""
+
+
+class OrganizationMemberPage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrganizationMember]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class OrganizationMembership(TypedDict):
+    """What a member has in an organization."""
+
+    administrator: NotRequired[bool | None]
+    """Whether the member administers the organization. Default: `false`."""
+    expires_at: NotRequired[str | None]
+    """When the membership ends: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. `null`
+    removes the date. If it is absent, a member keeps its date.
+    """
+    roles: NotRequired[list[str]]
+    """The complete list of roles, from the account's `organization_roles`. Default: none."""
+
+
+class OrganizationPatch(TypedDict):
+    """The changes. `null` restores a default."""
+
+    attributes: NotRequired[dict[str, Any] | None]
+    """Values for your applications: a JSON object of at most 8 KiB, which is replaced as a whole."""
+    max_members: NotRequired[int | None]
+    """The most members that it can have. A lower limit removes nobody."""
+    name: NotRequired[str | None]
+    """The display name: 1 to 200 characters."""
+    require: NotRequired[Literal["aal1", "aal2", "phr"] | None]
+    """How members must sign in: in any way (`aal1`), with MFA (`aal2`), or with a passkey (`phr`)."""
+    require_sso: NotRequired[bool | None]
+    """Whether members must use its identity provider, if they are linked there or have an email address at its
+    domains.
+    """
+    slug: NotRequired[str | None]
+    """It cannot change, but may be sent back."""
+
+
+class OrganizationRole(TypedDict):
+    """A role that organizations can assign to their members."""
+
+    description: NotRequired[str]
+    """What it is for."""
+    name: str
+    """The role's name."""
+
+
+class OrganizationRolePage(TypedDict):
+    """A page of a list."""
+
+    items: list[OrganizationRole]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
 
 
 class OrphanDeactivation(TypedDict):
@@ -6039,7 +6396,8 @@ SamlAttribute = TypedDict(
 )
 """Values for a SAML attribute. It has either `from` or `value`.
 
-`from`: `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`.
+`from`: `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`;
+or `organization.` and one of `id`, `slug`, `name`, `roles` and `attributes.KEY`.
 
 `if_group`: The entry applies only to members of the group with this ID. Requests may use its name.
 
@@ -6203,6 +6561,11 @@ class SentInvitations(TypedDict):
     """The addresses that got no invitation; missing if there are none. Their earlier invitations stay valid."""
 
 
+class SentOrganizationInvitations(TypedDict):
+    items: list[OrganizationInvitation]
+    """The invitations that were created."""
+
+
 class SentSms(TypedDict):
     """An SMS that was handed to the gateway."""
 
@@ -6275,6 +6638,8 @@ class Settings(TypedDict):
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
     mfa_for_resource_roles: bool
     """Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`."""
+    organization_roles: list[str]
+    """The roles that organizations can assign to their members."""
     passkeys_enable_mfa: bool
     """Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
     that user in, unless the account requires MFA.
@@ -6356,6 +6721,10 @@ class SettingsPatch(TypedDict):
     """The lockout policy: how many wrong passwords lock a user out, and for how long."""
     mfa_for_resource_roles: NotRequired[bool | None]
     """Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`."""
+    organization_roles: NotRequired[list[str] | None]
+    """The roles that organizations can assign to their members: at most 50, without administrative permissions.
+    Adding one requires the right to assign it. Members keep a role that is no longer listed.
+    """
     passkeys_enable_mfa: NotRequired[bool | None]
     """Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
     that user in, unless the account requires MFA.
@@ -6982,6 +7351,15 @@ class TriedMailText(TypedDict):
     """The body, as plain text. Each line is a paragraph."""
 
 
+class TxtRecord(TypedDict):
+    """A TXT record in the DNS."""
+
+    name: str
+    """Its fully qualified name."""
+    value: str
+    """Its value."""
+
+
 class User(TypedDict):
     """A user."""
 
@@ -7061,6 +7439,32 @@ class UserApplicationPage(TypedDict):
     """A page of a list."""
 
     items: list[UserApplication]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class UserOrganization(TypedDict):
+    """One of a user's organizations."""
+
+    administrator: bool
+    """Whether the user administers it."""
+    expires_at: NotRequired[str]
+    """When the membership ends (RFC 3339)."""
+    id: str
+    """The organization's ID."""
+    name: str
+    """Its display name."""
+    roles: list[str]
+    """All roles of the user there. Tokens have them as `org_roles`."""
+    slug: str
+    """Its name in URLs and tokens."""
+
+
+class UserOrganizationPage(TypedDict):
+    """A page of a list."""
+
+    items: list[UserOrganization]
     """The items on this page."""
     next: NotRequired[str]
     """The cursor of the next page; missing on the last."""
@@ -7333,6 +7737,10 @@ NonceRequest: TypeAlias = Literal["off", "required"]
 
 OcsfEvent: TypeAlias = dict[str, Any]
 """An event of OCSF 1.3.0. `class_uid` says which attributes it has."""
+
+
+OrganizationsMode: TypeAlias = Literal["off", "optional", "required"]
+"""Whether users sign in to an organization: never, if they have one, or always."""
 
 
 PkceRequest: TypeAlias = Literal["required", "optional"]

@@ -97,6 +97,23 @@ async fn leaving_ends_the_roles_on_resources_below_the_organization_for_good() {
 }
 
 #[tokio::test]
+async fn a_binding_gives_a_role_to_all_members_but_never_on_everything() {
+    let product = Product::new().await;
+    let max = product.member("acme", "max", json!({})).await;
+    let principal = format!("groups/{}", product.acme);
+    let binding = |on: &str| json!({"principal": principal, "role": "viewer", "on": on});
+
+    product.send("POST", "/bindings", binding("*")).await.is(400);
+    product.send("POST", "/bindings", binding("document/handbook")).await.is(201);
+    let listed = product.ask("GET", &format!("/bindings?principal={principal}")).await.is(200);
+    assert_eq!(column(&listed, "on"), ["document/handbook"]);
+    assert!(may(&product, &max, "read", "handbook").await);
+
+    product.ask("DELETE", "/organizations/acme/members/max").await.is(204);
+    assert!(!may(&product, &max, "read", "handbook").await);
+}
+
+#[tokio::test]
 async fn an_access_review_of_an_organization_removes_a_member() {
     let product = Product::new().await;
     let max = product.member("acme", "max", json!({"roles": ["editor"]})).await;

@@ -2673,6 +2673,315 @@ export abstract class Operations {
   }
 
   /**
+   * Adds a domain to an organization
+   *
+   * Publish its `txt_record`, and then verify it. Until then, it reserves nothing. An organization has at most 20.
+   */
+  addOrganizationDomain(organization: string, body: t.NewOrganizationDomain, options?: c.WriteOptions): c.Call<t.OrganizationDomain> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Creates an organization
+   *
+   * It has no members yet. The status is 409 `slug_taken` if another organization has or had the slug. Permission:
+   * `iam:organizations:write`.
+   */
+  createOrganization(body: t.NewOrganization, options?: c.WriteOptions): c.Call<t.CustomerOrganization> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Creates a directory (SCIM client) for an organization, with its first key
+   *
+   * Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response, and
+   * ends when you no longer administer the organization. The directory sees only the organization's members and
+   * groups, accepts only addresses at its verified domains, and sets no passwords.
+   */
+  createOrganizationDirectory(organization: string, body: t.NewOrganizationDirectory, options?: c.WriteOptions): c.Call<t.NewOrganizationDirectoryWithKey> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Creates another key for an organization's directory
+   *
+   * A directory has at most five.
+   */
+  createOrganizationDirectoryKey(organization: string, directory: string, body?: t.ApiKeyRequest, options?: c.WriteOptions): c.Call<t.NewApiKey> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}/keys`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Creates an identity provider for an organization
+   *
+   * `kind` is `oidc`, `entra`, `google` or `saml`, and its URLs must be public. The organization must have a
+   * verified domain: these are the provider's `domains`. It is always `hidden`, and `groups` maps to the account's
+   * `organization_roles`. `exclusive` and its options are rejected: use the organization's `require_sso`. A
+   * session from this provider is good for this organization alone.
+   */
+  createOrganizationIdentityProvider(organization: string, body: t.NewIdentityProvider, options?: c.WriteOptions): c.Call<t.IdentityProvider> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Deletes an organization
+   *
+   * This requires `iam:organizations:write`. Its sessions end at once, and its users stay.
+   */
+  deleteOrganization(organization: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}`, keyed: true }, options);
+  }
+
+  /**
+   * Deletes a directory of an organization, and its keys
+   *
+   * The members and groups that it has provisioned stay.
+   */
+  deleteOrganizationDirectory(organization: string, directory: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}`, keyed: true }, options);
+  }
+
+  /**
+   * Deletes an identity provider of an organization
+   *
+   * The sessions that it opened end. The members stay.
+   */
+  deleteOrganizationIdentityProvider(organization: string, provider: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}`, keyed: true }, options);
+  }
+
+  /** Shows an organization */
+  getOrganization(organization: string, options?: c.ReadOptions): c.Call<t.CustomerOrganization> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}`, response: "json" }, options);
+  }
+
+  /** Shows a directory of an organization */
+  getOrganizationDirectory(organization: string, directory: string, options?: c.ReadOptions): c.Call<t.OrganizationDirectory> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}`, response: "json" }, options);
+  }
+
+  /** Shows an identity provider of an organization */
+  getOrganizationIdentityProvider(organization: string, provider: string, options?: c.ReadOptions): c.Call<t.IdentityProvider> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}`, response: "json" }, options);
+  }
+
+  /** Shows a member of an organization */
+  getOrganizationMember(organization: string, user: string, options?: c.ReadOptions): c.Call<t.OrganizationMember> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members/${user}`, response: "json" }, options);
+  }
+
+  /**
+   * Invites people to an organization by email
+   *
+   * They may be users already. Only the email has the link, so this requires an SMTP server. The link is valid for
+   * 7 days, as long as you administer the organization. A new invitation replaces the organization's earlier one
+   * to the same address. An organization can invite at most 100 people a day.
+   */
+  inviteOrganizationMembers(organization: string, body: t.NewOrganizationInvitations, options?: c.WriteOptions): c.Call<t.SentOrganizationInvitations> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Accepts an invitation to an organization, as an existing user
+   *
+   * You must be the user with the invited address. Somebody without a user calls `POST /invitations/accept`.
+   */
+  joinOrganization(body: t.OrganizationInvitee, options?: c.WriteOptions): c.Call<t.UserOrganization> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/invitations/join`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Reads the audit log of an organization, newest first
+   *
+   * It has the events `organization.*` about this organization. The account's staff appear without a name or an IP
+   * address. A page scans a limited part of the account's log, so it can be short or empty and still have a
+   * `next`.
+   */
+  listOrganizationAudit(organization: string, query?: t.ListOrganizationAuditQuery, options?: c.ReadOptions): c.Call<t.OrganizationAuditRecordPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/audit`, query, queryKeys: ["action", "since", "until", "limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOrganizationAudit`. `limit` is the page size. */
+  iterOrganizationAudit(organization: string, query?: t.ListOrganizationAuditQuery, options?: c.ReadOptions): AsyncGenerator<t.OrganizationAuditRecord, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/audit`, query, queryKeys: ["action", "since", "until", "limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Lists the directories (SCIM clients) of an organization */
+  listOrganizationDirectories(organization: string, options?: c.ReadOptions): c.Call<t.OrganizationDirectoryPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories`, response: "json" }, options);
+  }
+
+  /** Lists the keys of an organization's directory */
+  listOrganizationDirectoryKeys(organization: string, directory: string, options?: c.ReadOptions): c.Call<t.ApiKeyPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}/keys`, response: "json" }, options);
+  }
+
+  /** Lists the domains of an organization */
+  listOrganizationDomains(organization: string, options?: c.ReadOptions): c.Call<t.OrganizationDomainPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the groups of an organization
+   *
+   * Its SCIM clients create them, and set their members.
+   */
+  listOrganizationGroups(organization: string, query?: t.ListOrganizationGroupsQuery, options?: c.ReadOptions): c.Call<t.OrganizationGroupPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/groups`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOrganizationGroups`. `limit` is the page size. */
+  iterOrganizationGroups(organization: string, query?: t.ListOrganizationGroupsQuery, options?: c.ReadOptions): AsyncGenerator<t.OrganizationGroup, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/groups`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Lists the identity providers of an organization */
+  listOrganizationIdentityProviders(organization: string, options?: c.ReadOptions): c.Call<t.IdentityProviderPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers`, response: "json" }, options);
+  }
+
+  /** Lists the pending invitations of an organization */
+  listOrganizationInvitations(organization: string, query?: t.ListOrganizationInvitationsQuery, options?: c.ReadOptions): c.Call<t.OrganizationInvitationPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOrganizationInvitations`. `limit` is the page size. */
+  iterOrganizationInvitations(organization: string, query?: t.ListOrganizationInvitationsQuery, options?: c.ReadOptions): AsyncGenerator<t.OrganizationInvitation, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Lists the members of an organization */
+  listOrganizationMembers(organization: string, query?: t.ListOrganizationMembersQuery, options?: c.ReadOptions): c.Call<t.OrganizationMemberPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOrganizationMembers`. `limit` is the page size. */
+  iterOrganizationMembers(organization: string, query?: t.ListOrganizationMembersQuery, options?: c.ReadOptions): AsyncGenerator<t.OrganizationMember, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /**
+   * Lists the roles that an organization can assign
+   *
+   * These are the account's `organization_roles`.
+   */
+  listOrganizationRoles(organization: string, options?: c.ReadOptions): c.Call<t.OrganizationRolePage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/roles`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the organizations, ordered by slug
+   *
+   * Permission: `iam:organizations:read`.
+   */
+  listOrganizations(query?: t.ListOrganizationsQuery, options?: c.ReadOptions): c.Call<t.CustomerOrganizationPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations`, query, queryKeys: ["prefix", "limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listOrganizations`. `limit` is the page size. */
+  iterOrganizations(query?: t.ListOrganizationsQuery, options?: c.ReadOptions): AsyncGenerator<t.CustomerOrganization, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations`, query, queryKeys: ["prefix", "limit", "cursor"], response: "json" }, options);
+  }
+
+  /**
+   * Lists the organizations of a user
+   *
+   * Permission: `iam:organizations:read`, except for requests about yourself.
+   */
+  listUserOrganizations(user: string, query?: t.ListUserOrganizationsQuery, options?: c.ReadOptions): c.Call<t.UserOrganizationPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/organizations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /** Yields the items of all pages of `listUserOrganizations`. `limit` is the page size. */
+  iterUserOrganizations(user: string, query?: t.ListUserOrganizationsQuery, options?: c.ReadOptions): AsyncGenerator<t.UserOrganization, void, undefined> {
+    return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/users/${user}/organizations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
+  }
+
+  /**
+   * Removes a domain from an organization
+   *
+   * Its identity providers and directories no longer accept addresses there.
+   */
+  removeOrganizationDomain(organization: string, domain: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains/${domain}`, keyed: true }, options);
+  }
+
+  /**
+   * Removes a member from an organization
+   *
+   * The member's sessions there end, with the roles on and below the organization, and the invitations and SCIM
+   * keys that the member has created. Members may remove themselves. The status is 409 `would_lock_out` for the
+   * last administrator.
+   */
+  removeOrganizationMember(organization: string, user: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members/${user}`, keyed: true }, options);
+  }
+
+  /** Revokes a key of an organization's directory */
+  revokeOrganizationDirectoryKey(organization: string, directory: string, key: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}/keys/${key}`, keyed: true }, options);
+  }
+
+  /** Revokes an invitation to an organization */
+  revokeOrganizationInvitation(organization: string, invitation: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations/${invitation}`, keyed: true }, options);
+  }
+
+  /** Replaces the roles that a group gives in its organization */
+  setOrganizationGroupRoles(organization: string, group: string, body: t.OrganizationGroupRoles, options?: c.WriteOptions): c.Call<t.OrganizationGroup> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/groups/${group}/roles`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Adds a member to an organization, or replaces its roles
+   *
+   * Adding a user and changing `expires_at` require `iam:organizations:write`; the organization's administrators
+   * invite instead. The status is 409 `would_lock_out` for its last administrator.
+   */
+  setOrganizationMember(organization: string, user: string, body: t.OrganizationMembership, options?: c.WriteOptions): c.Call<t.OrganizationMember> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members/${user}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Tests the connection to an identity provider of an organization
+   *
+   * This reads the discovery document and the signing keys, or for SAML the metadata URL.
+   */
+  testOrganizationIdentityProvider(organization: string, provider: string, options?: c.ReadOptions): c.Call<t.TestedIdentityProvider> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}/test`, response: "json" }, options);
+  }
+
+  /**
+   * Changes an organization
+   *
+   * Its administrators cannot change `attributes` and `max_members`. Enabling `require_sso` requires a session
+   * from its identity provider, or `*`. Sessions that do not meet stricter settings end.
+   */
+  updateOrganization(organization: string, body: t.OrganizationPatch, options?: c.ConditionalOptions): c.Call<t.CustomerOrganization> {
+    return this.call({ method: "PATCH", path: () => path`/v1/accounts/${this.account}/organizations/${organization}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Changes, disables or enables an identity provider of an organization
+   *
+   * With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider.
+   */
+  updateOrganizationIdentityProvider(organization: string, provider: string, body: t.IdentityProviderSettings, options?: c.ConditionalOptions): c.Call<t.IdentityProvider> {
+    return this.call({ method: "PATCH", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Verifies a domain of an organization by its TXT record
+   *
+   * The status is 409 `domain_not_verified` if the record is not found, and `domain_taken` if another organization
+   * or an identity provider of the account has the domain. Keep the record: a domain is suspended when it has been
+   * missing for 7 days.
+   */
+  verifyOrganizationDomain(organization: string, domain: string, body?: t.DomainVerification, options?: c.WriteOptions): c.Call<t.OrganizationDomain> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains/${domain}/verify`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Deletes the password source
    *
    * Users who are still waiting must reset their password, unless another source is set. Permission: `*`.

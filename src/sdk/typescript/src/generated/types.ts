@@ -1199,7 +1199,10 @@ export interface CheckedResource {
 
 /** A claim mapping. It has either `from` or `value`. */
 export interface ClaimMapping {
-  /** `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`. */
+  /**
+   * `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`; or
+   * `organization.` and one of `id`, `slug`, `name`, `roles` and `attributes.KEY`.
+   */
   from?: string | null;
   /** The entry applies only to members of the group with this ID. Requests may use its name. */
   if_group?: string | null;
@@ -1252,6 +1255,10 @@ export interface Client {
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
   ldap?: ClientLdap;
+  /** Whether a user without an organization may create one. */
+  organization_sign_up?: boolean;
+  /** `optional` or `required`, if users sign in to an organization. */
+  organizations?: string;
   /** `fapi2` if the FAPI 2.0 Security Profile is enforced. */
   profile?: string;
   /** Forward auth for an application behind a reverse proxy. */
@@ -1503,6 +1510,16 @@ export interface ClientPatch {
   name?: string;
   /** Scopes of the client's `resources` that users get without holding a permission. */
   open_scopes?: string[] | null;
+  /**
+   * Whether a user without an organization may create one while signing in. It requires `organizations`. Default:
+   * `false`.
+   */
+  organization_sign_up?: boolean | null;
+  /**
+   * Whether users sign in to one of their organizations, which tokens name in `org_id`. For an API, any value but
+   * `off` lets the roles in that organization count for its scopes. Default: `off`.
+   */
+  organizations?: OrganizationsMode | null;
   /** `required` (the default), or `optional` for a confidential client whose library does not support PKCE. */
   pkce?: PkceRequest;
   /**
@@ -1942,6 +1959,39 @@ export interface Credentials {
   refresh?: RefreshStyle;
 }
 
+/** A customer of your product. */
+export interface CustomerOrganization {
+  /** Values for your applications, which the organization's administrators can read but not change. */
+  attributes: { [key: string]: unknown };
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The organization's ID, which tokens have as `org_id`. */
+  id: string;
+  /** The most members that it can have. Missing if there is no limit. */
+  max_members?: number;
+  /** The display name. */
+  name: string;
+  /** How members must sign in: in any way (`aal1`), with MFA (`aal2`), or with a passkey (`phr`). */
+  require: "aal1" | "aal2" | "phr";
+  /**
+   * Whether members must use its identity provider, if they are linked there or have an email address at its
+   * domains.
+   */
+  require_sso: boolean;
+  /** Its name in URLs, which tokens have as `org_name`. */
+  slug: string;
+  /** When it was last changed (RFC 3339). */
+  updated_at: string;
+}
+
+/** A page of a list. */
+export interface CustomerOrganizationPage {
+  /** The items on this page. */
+  items: CustomerOrganization[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
 export interface DeadLetter {
   /** The status and the beginning of the body of the last response. */
   answer: string;
@@ -2017,6 +2067,12 @@ export interface DirectoryPatch {
   provider?: string | null;
   /** The complete list. An email address is verified when the directory next sends its user. */
   trusted_domains?: string[] | null;
+}
+
+/** How to verify a domain. */
+export interface DomainVerification {
+  /** `true` verifies it without a TXT record, and never checks it again. This requires `*`. */
+  skip_dns?: boolean | null;
 }
 
 /** An earlier request of the same user. */
@@ -2585,7 +2641,10 @@ export interface IdentityProviderFailure {
 export interface IdentityProviderGroups {
   /** The name of the claim. Default: `groups`. */
   claim?: string | null;
-  /** The ID of a group for each value of the claim: at most 100. */
+  /**
+   * The ID of a group for each value of the claim: at most 100. For the provider of an organization, the name of a
+   * role.
+   */
   map: { [key: string]: string };
   /**
    * Whether `claim` is a path through objects and lists, such as `realm_access.roles`. If it ends at an object,
@@ -3620,7 +3679,7 @@ export interface NewAccessReview {
   applications?: string[] | null;
   /** When it closes: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. */
   due_at: string;
-  /** The IDs or names of up to 50 groups. */
+  /** The IDs or names of up to 50 groups. The ID of an organization stands for its members. */
   groups?: string[] | null;
   /** The name that reviewers see. */
   name: string;
@@ -3799,6 +3858,16 @@ export interface NewClient {
   name: string;
   /** Scopes of the client's `resources` that users get without holding a permission. */
   open_scopes?: string[];
+  /**
+   * Whether a user without an organization may create one while signing in. It requires `organizations`. Default:
+   * `false`.
+   */
+  organization_sign_up?: boolean | null;
+  /**
+   * Whether users sign in to one of their organizations, which tokens name in `org_id`. For an API, any value but
+   * `off` lets the roles in that organization count for its scopes. Default: `off`.
+   */
+  organizations?: OrganizationsMode | null;
   /** `required` (the default), or `optional` for a confidential client whose library does not support PKCE. */
   pkce?: PkceRequest | null;
   /**
@@ -3903,6 +3972,10 @@ export interface NewClientWithSecret {
   launcher?: Launcher;
   /** A read-only LDAP tree of its users and groups. */
   ldap?: ClientLdap;
+  /** Whether a user without an organization may create one. */
+  organization_sign_up?: boolean;
+  /** `optional` or `required`, if users sign in to an organization. */
+  organizations?: string;
   /** `fapi2` if the FAPI 2.0 Security Profile is enforced. */
   profile?: string;
   /** Forward auth for an application behind a reverse proxy. */
@@ -4355,6 +4428,69 @@ export interface NewMailText {
 export interface NewOperator {
   /** `read` views the cluster; `operate` also manages its nodes and operators. */
   rights: RightsName;
+}
+
+/** A new organization. */
+export interface NewOrganization {
+  /** Values for your applications: a JSON object of at most 8 KiB. */
+  attributes?: { [key: string]: unknown } | null;
+  /** The most members that it can have. By default, there is no limit. */
+  max_members?: number | null;
+  /** The display name: 1 to 200 characters. */
+  name: string;
+  /** How members must sign in: in any way (`aal1`, the default), with MFA (`aal2`), or with a passkey (`phr`). */
+  require?: "aal1" | "aal2" | "phr" | null;
+  /**
+   * Its name in URLs and tokens: 2 to 40 lowercase letters, digits and hyphens. It cannot change, and is never
+   * reused.
+   */
+  slug: string;
+}
+
+/** A new directory of an organization. */
+export interface NewOrganizationDirectory {
+  /** The name: 1 to 200 characters. */
+  name: string;
+}
+
+export interface NewOrganizationDirectoryWithKey {
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The directory's ID. */
+  id: string;
+  /** The name. */
+  name: string;
+  /** The base URL of SCIM. */
+  url: string;
+  /** The API key. It is shown only once. */
+  api_key: string;
+  /**
+   * When the key expires (RFC 3339). The node setting `api_key_lifetime` or `directory_key_lifetime` caps a longer
+   * `expires_in`.
+   */
+  expires_at: string;
+  /** The API key's ID. */
+  key_id: string;
+}
+
+/** A new domain. */
+export interface NewOrganizationDomain {
+  /** The part of an email address after the @. */
+  domain: string;
+}
+
+/** New invitations to an organization. */
+export interface NewOrganizationInvitations {
+  /** Whether the new members administer the organization. Default: `false`. */
+  administrator?: boolean | null;
+  /** The ID of the application that the email names, and to which the new member continues. */
+  application?: string | null;
+  /** The email addresses: at most 100. A string may hold several, as pasted from an email or a spreadsheet. */
+  emails: string[];
+  /** The language of the email, as a tag such as `de`: one of those of the hosted pages. */
+  language?: "en" | "ar" | "cs" | "da" | "de" | "el" | "es" | "fi" | "fr" | "he" | "hi" | "id" | "it" | "ja" | "ko" | "nb" | "nl" | "pl" | "pt-BR" | "ro" | "sv" | "tr" | "uk" | "vi" | "zh-Hans" | "zh-Hant" | null;
+  /** The roles of the new members, from the account's `organization_roles`. */
+  roles?: string[];
 }
 
 /** Finishes the registration of a passkey or a security key. */
@@ -4851,6 +4987,217 @@ export interface Organization {
    */
   url?: string | null;
 }
+
+/** An event about an organization. */
+export interface OrganizationAuditRecord {
+  /** The event type, such as `organization.add-member`. */
+  action: string;
+  /** Who did it. All of the account's staff have the type `staff`. */
+  actor: AuditName;
+  /** The IP address of the request. Missing for the account's staff. */
+  address?: string;
+  /** When it happened (RFC 3339). */
+  at: string;
+  /** The fields that it changed. */
+  changes: AuditChange[];
+  /** The event as a sentence, with current names. */
+  description: string;
+  /** Whether it succeeded. */
+  success: boolean;
+  /** What it was done to. */
+  targets: AuditName[];
+}
+
+/** A page of a list. */
+export interface OrganizationAuditRecordPage {
+  /** The items on this page. */
+  items: OrganizationAuditRecord[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** A system that provisions the members and groups of an organization over SCIM. */
+export interface OrganizationDirectory {
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The directory's ID. */
+  id: string;
+  /** The name. */
+  name: string;
+  /** The base URL of SCIM. */
+  url: string;
+}
+
+/** A page of a list. */
+export interface OrganizationDirectoryPage {
+  /** The items on this page. */
+  items: OrganizationDirectory[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** A domain that an organization has claimed. Its subdomains do not belong to it. */
+export interface OrganizationDomain {
+  /** When it was added (RFC 3339). */
+  created_at: string;
+  /** The domain, in lower case and ASCII. */
+  domain: string;
+  /** Since when the record of a verified domain has been missing (RFC 3339). */
+  missing_since?: string;
+  /** `pending`, `verified` or `suspended`. */
+  status: string;
+  /** The record to publish. */
+  txt_record: TxtRecord;
+  /** When it was verified (RFC 3339). */
+  verified_at?: string;
+}
+
+/** A page of a list. */
+export interface OrganizationDomainPage {
+  /** The items on this page. */
+  items: OrganizationDomain[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** A group that a SCIM client of an organization has created. */
+export interface OrganizationGroup {
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The group's ID. */
+  id: string;
+  /** The name, which is unique in the organization. */
+  name: string;
+  /** The roles that its members have in the organization. */
+  roles: string[];
+}
+
+/** A page of a list. */
+export interface OrganizationGroupPage {
+  /** The items on this page. */
+  items: OrganizationGroup[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** The roles of a group. */
+export interface OrganizationGroupRoles {
+  /** The complete list, from the account's `organization_roles`. */
+  roles: string[];
+}
+
+/** A pending invitation to an organization. */
+export interface OrganizationInvitation {
+  /** Whether the new member administers the organization. */
+  administrator: boolean;
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The invited email address. */
+  email: string;
+  /** When the link expires (RFC 3339). */
+  expires_at: string;
+  /** The invitation's ID. */
+  id: string;
+  /** The roles of the new member. */
+  roles: string[];
+}
+
+/** A page of a list. */
+export interface OrganizationInvitationPage {
+  /** The items on this page. */
+  items: OrganizationInvitation[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** Accepts an invitation to an organization. */
+export interface OrganizationInvitee {
+  /** The parameter `t` of the link in the email. */
+  token: string;
+}
+
+/** A member of an organization. */
+export interface OrganizationMember {
+  /** Whether the member administers the organization. */
+  administrator: boolean;
+  /** When the membership began (RFC 3339). */
+  created_at: string;
+  /** All roles in the organization, also those from its groups. Tokens have them as `org_roles`. */
+  effective_roles: string[];
+  /** The email address. */
+  email?: string;
+  /** When the membership ends (RFC 3339). */
+  expires_at?: string;
+  /** The first name. */
+  first_name?: string;
+  /** The user's ID. */
+  id: string;
+  /** The last name. */
+  last_name?: string;
+  /** The username. */
+  name?: string;
+  /** The roles that are assigned to the member directly. */
+  roles: string[];
+}
+
+/** A page of a list. */
+export interface OrganizationMemberPage {
+  /** The items on this page. */
+  items: OrganizationMember[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** What a member has in an organization. */
+export interface OrganizationMembership {
+  /** Whether the member administers the organization. Default: `false`. */
+  administrator?: boolean | null;
+  /**
+   * When the membership ends: RFC 3339, or a day such as `2036-03-31`, which means its last second in UTC. `null`
+   * removes the date. If it is absent, a member keeps its date.
+   */
+  expires_at?: string | null;
+  /** The complete list of roles, from the account's `organization_roles`. Default: none. */
+  roles?: string[];
+}
+
+/** The changes. `null` restores a default. */
+export interface OrganizationPatch {
+  /** Values for your applications: a JSON object of at most 8 KiB, which is replaced as a whole. */
+  attributes?: { [key: string]: unknown } | null;
+  /** The most members that it can have. A lower limit removes nobody. */
+  max_members?: number | null;
+  /** The display name: 1 to 200 characters. */
+  name?: string | null;
+  /** How members must sign in: in any way (`aal1`), with MFA (`aal2`), or with a passkey (`phr`). */
+  require?: "aal1" | "aal2" | "phr" | null;
+  /**
+   * Whether members must use its identity provider, if they are linked there or have an email address at its
+   * domains.
+   */
+  require_sso?: boolean | null;
+  /** It cannot change, but may be sent back. */
+  slug?: string | null;
+}
+
+/** A role that organizations can assign to their members. */
+export interface OrganizationRole {
+  /** What it is for. */
+  description?: string;
+  /** The role's name. */
+  name: string;
+}
+
+/** A page of a list. */
+export interface OrganizationRolePage {
+  /** The items on this page. */
+  items: OrganizationRole[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** Whether users sign in to an organization: never, if they have one, or always. */
+export type OrganizationsMode = "off" | "optional" | "required";
 
 /** The requested deactivation of an orphaned account. */
 export interface OrphanDeactivation {
@@ -5985,7 +6332,10 @@ export interface Runners {
 
 /** Values for a SAML attribute. It has either `from` or `value`. */
 export interface SamlAttribute {
-  /** `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`. */
+  /**
+   * `id`, `login`, `email`, `name`, `given_name`, `family_name`, `groups`, `roles`, `amr` or `attributes.KEY`; or
+   * `organization.` and one of `id`, `slug`, `name`, `roles` and `attributes.KEY`.
+   */
   from?: string | null;
   /** The entry applies only to members of the group with this ID. Requests may use its name. */
   if_group?: string | null;
@@ -6154,6 +6504,11 @@ export interface SentInvitations {
   skipped?: SkippedAddress[];
 }
 
+export interface SentOrganizationInvitations {
+  /** The invitations that were created. */
+  items: OrganizationInvitation[];
+}
+
 /** An SMS that was handed to the gateway. */
 export interface SentSms {
   /** The masked phone number. */
@@ -6226,6 +6581,8 @@ export interface Settings {
   lockout: LockoutRule;
   /** Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`. */
   mfa_for_resource_roles: boolean;
+  /** The roles that organizations can assign to their members. */
+  organization_roles: string[];
   /**
    * Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
    * that user in, unless the account requires MFA.
@@ -6317,6 +6674,11 @@ export interface SettingsPatch {
   lockout?: LockoutRule | null;
   /** Whether the roles in `second_factor` also count on a type or a resource, and not only on `*`. */
   mfa_for_resource_roles?: boolean | null;
+  /**
+   * The roles that organizations can assign to their members: at most 50, without administrative permissions.
+   * Adding one requires the right to assign it. Members keep a role that is no longer listed.
+   */
+  organization_roles?: string[] | null;
   /**
    * Whether a passkey turns MFA on for its user, like any other factor. If not, the password alone still signs
    * that user in, unless the account requires MFA.
@@ -6928,6 +7290,14 @@ export interface TriedMailText {
   text: string;
 }
 
+/** A TXT record in the DNS. */
+export interface TxtRecord {
+  /** Its fully qualified name. */
+  name: string;
+  /** Its value. */
+  value: string;
+}
+
 export type TypeRequest = "confidential" | "public";
 
 /** A user. */
@@ -7016,6 +7386,30 @@ export interface UserApplicationPage {
 
 /** The attributes of a user: any JSON object of at most 8 KiB, not counting whitespace. */
 export type UserAttributes = { [key: string]: unknown };
+
+/** One of a user's organizations. */
+export interface UserOrganization {
+  /** Whether the user administers it. */
+  administrator: boolean;
+  /** When the membership ends (RFC 3339). */
+  expires_at?: string;
+  /** The organization's ID. */
+  id: string;
+  /** Its display name. */
+  name: string;
+  /** All roles of the user there. Tokens have them as `org_roles`. */
+  roles: string[];
+  /** Its name in URLs and tokens. */
+  slug: string;
+}
+
+/** A page of a list. */
+export interface UserOrganizationPage {
+  /** The items on this page. */
+  items: UserOrganization[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
 
 /** A page of a list. */
 export interface UserPage {
@@ -8125,6 +8519,56 @@ export interface ListOffboardingsQuery {
   since?: string;
   /** The same for those before this time (RFC 3339). */
   until?: string;
+}
+
+export interface ListOrganizationAuditQuery {
+  /** An event type, such as `organization.add-member`; a trailing `*` is a wildcard. */
+  action?: string;
+  /** Only records from this time on (RFC 3339). */
+  since?: string;
+  /** Only records before this time (RFC 3339). */
+  until?: string;
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListOrganizationGroupsQuery {
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListOrganizationInvitationsQuery {
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListOrganizationMembersQuery {
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListOrganizationsQuery {
+  /** Only organizations whose slug begins with this, ignoring case. */
+  prefix?: string;
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
+}
+
+export interface ListUserOrganizationsQuery {
+  /** The page size: 1 to 200, by default 50. */
+  limit?: number;
+  /** `next` from the previous page. */
+  cursor?: string;
 }
 
 export interface ExportOrphanedAccountsQuery {
