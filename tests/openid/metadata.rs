@@ -99,6 +99,7 @@ impl Provider {
             "none" => "/callback?code=",
             "login" | "select_account" => "/sign-in?r=",
             "consent" => "/consent?r=",
+            "create" => "/registration?r=",
             other => panic!("{other} is not tried"),
         };
         assert!(reply.header("location").unwrap().contains(page), "{prompt}: {reply:?}");
@@ -131,6 +132,14 @@ impl Provider {
 
     /// Claims stand in the ID token or in the reply of the endpoint for them.
     async fn tells(&mut self, names: &[&str]) {
+        let send =
+            async |method, path: &str, body| self.account.send(&self.world, 0, method, path, body).await;
+        send("POST", "/organizations", json!({"slug": "acme", "name": "Acme"})).await.is(201);
+        send("PUT", "/organizations/acme/members/ann", json!({})).await.is(200);
+        send("PATCH", &format!("/clients/{}", self.application.id), json!({"organizations": "optional"}))
+            .await
+            .is(200);
+
         let scope = "openid profile email roles groups";
         let tokens = self.tokens(&[("scope", scope), ("nonce", "n")]).await;
         let told = self.application.userinfo(2, &tokens.text("access_token")).await.is(200).json;

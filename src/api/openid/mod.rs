@@ -345,6 +345,8 @@ mod tests {
                 "reset",
                 "registration",
                 "consent",
+                "organization",
+                "new-organization",
                 "password",
                 "factors",
                 "apps",

@@ -90,7 +90,7 @@ async fn a_removal_ends_only_the_sessions_of_that_organization_with_a_logout_tok
     set_base(&cluster.nodes[0], OPENID_BASE).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let uri = format!("http://{}/logout", listener.local_addr().unwrap());
-    let settings = json!({"organizations": "required", "backchannel_logout_uri": uri});
+    let settings = json!({"organizations": "required", "backchannel_logout_uri": uri, "allow_http": true});
     let product = Product::of(&cluster, Account::open(&cluster).await, settings).await;
     let application = &product.application;
 
@@ -129,16 +129,17 @@ async fn a_code_is_worthless_after_a_removal() {
 #[tokio::test]
 async fn mappings_read_the_organization() {
     let sources = ["id", "slug", "name", "roles", "attributes.plan", "attributes.missing"];
-    let mappings = sources.map(|source| json!({"name": source, "from": format!("organization.{source}")}));
+    let names = sources.map(|source| format!("organization.{source}"));
+    let mappings = names.each_ref().map(|name| json!({"name": name, "from": name}));
     let product = Product::new(json!({"organizations": "optional", "claims": mappings})).await;
     product.send("PATCH", "/organizations/acme", json!({"attributes": {"plan": "pro"}})).await.is(200);
 
     let token = claims(&product.redeem(&product.sign_in("ann", &[]).await).await.text("id_token"));
-    let values: Value = sources.iter().map(|name| token[name].clone()).collect();
+    let values: Value = names.iter().map(|name| token[name].clone()).collect();
     assert_eq!(values, json!([product.acme, "acme", "Acme", ["viewer"], "pro", null]));
 
     let token = claims(&product.redeem(&product.sign_in("sam", &[]).await).await.text("id_token"));
-    assert!(sources.iter().all(|name| token.get(name).is_none()), "{token}");
+    assert!(names.iter().all(|name| token.get(name).is_none()), "{token}");
 }
 
 #[tokio::test]

@@ -2,17 +2,23 @@
 
 mod native_api;
 
+use conclave::dev::ParsedMail;
 use conclave::http::query::encode;
 use conclave_saml::testing::{self, TestIdp, TestSignIn};
 use conclave_saml::{Attribute, Form, Kind, Time};
 use serde_json::{Value, json};
-use support::harness::{Account, OPENID_BASE, PASSWORD};
+use support::harness::sending::send_mails_to;
+use support::harness::{Account, OPENID_BASE, PASSWORD, eventually};
+use support::mailbox::Mailbox;
 use support::openid::Application;
+use support::organizations::tokens_in;
+use support::phone::Phone;
 use support::tokens::claims;
 
 use super::mock::parameters;
 use super::{REFUSED, Stage, person, with};
 use crate::factors::all_between;
+use crate::mails::factors::code_in;
 use crate::mails::tab::Tab;
 use crate::organizations::{CHOOSE, Product, required};
 
@@ -113,7 +119,8 @@ async fn a_consultant_in_both_must_sign_in_again() {
 
     // Not even the choice shows her other organization.
     tab.open(&application.request(&[])).await;
-    assert_eq!(customer.product.signed_in_to(&tab).await, "acme");
+    let of_acme = customer.product.redeem(&tab).await;
+    assert_eq!(claims(&of_acme.text("id_token"))["org_name"], "acme");
 
     let staff = Application::of(client, account, json!({"consent": "ask"})).await;
     for request in [application.request(&[("organization", "globex")]), staff.request(&[])] {
@@ -129,6 +136,60 @@ async fn a_consultant_in_both_must_sign_in_again() {
     tab.submit(&[("login", "carla"), ("password", PASSWORD)]).await;
     assert_eq!(customer.product.signed_in_to(&tab).await, "globex");
     tab.open(&application.request(&[])).await.says(CHOOSE);
+
+    let refreshed = application.refresh(0, &of_acme.text("refresh_token")).await.is(200);
+    assert_eq!(claims(&refreshed.text("access_token"))["org_name"], "acme", "the other tab keeps working");
+}
+
+#[tokio::test]
+async fn a_first_factor_takes_the_email_code_and_is_only_for_users_of_that_organization_alone() {
+    let customer = Customer::new(required()).await;
+    let product = &customer.product;
+    customer.link_and_visit("carla").await;
+    let mailbox = Mailbox::open().await;
+    send_mails_to(&customer.stage.nodes[0], &mailbox.url()).await;
+    let require_mfa = json!({"second_factor": {"required": true, "grace_days": 0}, "confirm": true});
+    product.send("PATCH", "/settings", require_mfa).await.is(200);
+
+    customer.visit(person("carla")).await.says("Sign in without SSO").says("requires two-step verification");
+
+    let mut tab = customer.visit(person("nia")).await;
+    tab.says("Code from the email");
+    let letter = eventually("an email to nia", async || {
+        let mut letters = mailbox.mails().into_iter().map(|(_, mail)| ParsedMail::read(mail.as_bytes()));
+        letters.find(|letter| letter.to == "nia@acme.test")
+    })
+    .await;
+    tab.submit(&[("code", &code_in(&letter))]).await;
+
+    let secret = all_between(&tab.page, "<code class=\"key\" dir=\"ltr\">", "<")[0];
+    let phone = Phone::shown(&json!({"id": "", "secret": secret}));
+    tab.submit(&[("code", &phone.code(0))]).await;
+    tab.says("Recovery codes").go_on().await;
+    assert_eq!(product.signed_in_to(&tab).await, "acme");
+}
+
+#[tokio::test]
+async fn an_invited_user_joins_through_the_provider_and_a_removed_one_needs_that() {
+    let customer = Customer::new(required()).await;
+    let product = &customer.product;
+    let mailbox = Mailbox::open().await;
+    send_mails_to(&customer.stage.nodes[0], &mailbox.url()).await;
+    product.redeem(&customer.visit(person("nia")).await).await;
+    product.delete("/organizations/acme/members/nia@acme.test").await;
+    customer.visit(person("nia")).await.says("Ask for an invitation");
+
+    let invitation = json!({"emails": ["nia@acme.test"], "roles": ["editor"]});
+    assert!(product.send("POST", "/organizations/acme/invitations", invitation).await.status < 300);
+    let token =
+        eventually("an invitation", async || tokens_in(&mailbox.mails(), "nia@acme.test").pop()).await;
+
+    let mut tab = Tab::new(&product.client);
+    tab.open(&format!("{}/link?t={token}", product.application.issuer)).await;
+    customer.answer(tab.follow_button(BUTTON).await, person("nia")).await;
+    assert_eq!(tab.url, "https://orders.stories.test/");
+    let tokens = product.redeem(tab.open(&product.application.request(&[])).await).await;
+    assert_eq!(claims(&tokens.text("id_token"))["org_roles"], json!(["editor"]));
 }
 
 #[tokio::test]

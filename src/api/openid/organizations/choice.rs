@@ -18,10 +18,10 @@ pub(super) const PAGE: &str = "organization";
 
 #[derive(Template)]
 #[template(path = "organizations.html", config = "openid/pages/askama.toml")]
-struct ChoicePage<'p> {
-    frame: Frame,
-    question: &'p Question<'p>,
-    signed_in_as: String,
+pub(in crate::openid) struct ChoicePage<'p> {
+    pub(in crate::openid) frame: Frame,
+    pub(in crate::openid) question: &'p Question<'p>,
+    pub(in crate::openid) signed_in_as: String,
 }
 
 /// What the page asks, and where the answer goes.

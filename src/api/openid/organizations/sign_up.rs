@@ -23,15 +23,15 @@ pub(in crate::openid) const PAGE: &str = "new-organization";
 
 #[derive(Template)]
 #[template(path = "new_organization.html", config = "openid/pages/askama.toml")]
-struct NamePage<'p> {
-    frame: Frame,
-    hidden: &'p [(&'static str, String)],
-    typed: &'p str,
-    error: Option<&'p str>,
+pub(in crate::openid) struct NamePage<'p> {
+    pub(in crate::openid) frame: Frame,
+    pub(in crate::openid) hidden: &'p [(&'static str, String)],
+    pub(in crate::openid) typed: &'p str,
+    pub(in crate::openid) error: Option<&'p str>,
     /// Whether the application also works without an organization.
-    may_cancel: bool,
-    signed_in_as: String,
-    other_account: String,
+    pub(in crate::openid) may_cancel: bool,
+    pub(in crate::openid) signed_in_as: String,
+    pub(in crate::openid) other_account: String,
 }
 
 #[derive(Deserialize)]

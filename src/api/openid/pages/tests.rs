@@ -9,8 +9,15 @@ use base64::engine::general_purpose::STANDARD;
 use http_body_util::BodyExt;
 
 use super::*;
+use crate::domain::openid::assurance::Assurance;
+use crate::domain::organization::Organization;
+use crate::domain::slug::Slug;
+use crate::domain::user::attributes::Attributes;
+use crate::domain::{GroupId, Label, Timestamp};
 use crate::openid::admission::Denied;
 use crate::openid::brand::style_of;
+use crate::openid::organizations::choice::{self, ChoicePage};
+use crate::openid::organizations::sign_up::NamePage;
 use crate::openid::providers::ProviderButton;
 use crate::openid::providers::by_domain::ProviderChoice;
 use crate::openid::providers::identities::{Connection, Identities};
@@ -110,7 +117,12 @@ fn every_page_is_small_in_every_language() {
     let names: Vec<&String> = names.collect();
     for t in ALL {
         let reader = Reader::of(t);
-        let pages: BTreeMap<_, _> = reader.forms().into_iter().chain(reader.other_pages()).collect();
+        let pages: BTreeMap<_, _> = reader
+            .forms()
+            .into_iter()
+            .chain(reader.other_pages())
+            .chain(reader.organization_pages())
+            .collect();
         assert!(pages.keys().eq(names.iter().copied()), "{names:?}");
         for (name, page) in pages {
             let length = page.len() + files;
@@ -414,6 +426,39 @@ impl Reader {
             made("form_post", &form_post),
             made("saml_logout", &Frames { frame: frame(), requests: &[], next: self.address.clone() }),
         ]
+    }
+
+    fn organization_pages(&self) -> Vec<(String, String)> {
+        let organization = |slug: &str| Organization {
+            id: GroupId::new(uuid::Uuid::nil()),
+            slug: Slug::parse(slug).unwrap(),
+            name: Label::parse("Example Corporation").unwrap(),
+            require: Assurance::Password,
+            requires_sso: false,
+            attributes: Attributes::default(),
+            max_members: None,
+            created_at: Timestamp(0),
+            updated_at: Timestamp(0),
+        };
+        let question = choice::Question {
+            application: "Orders",
+            organizations: &["acme", "globex", "initech"].map(organization),
+            action: "organization",
+            hidden: &self.hidden,
+            other_account: self.address.clone(),
+        };
+        let choice =
+            ChoicePage { frame: self.frame(), question: &question, signed_in_as: self.signed_in_as.clone() };
+        let name = NamePage {
+            frame: self.frame(),
+            hidden: &self.hidden,
+            typed: "Example Corporation",
+            error: Some(self.t.bad_text),
+            may_cancel: true,
+            signed_in_as: self.signed_in_as.clone(),
+            other_account: self.address.clone(),
+        };
+        vec![made("organizations", &choice), made("new_organization", &name)]
     }
 }
 
