@@ -6125,7 +6125,7 @@ class AsyncClient(AsyncBaseClient):
         """Adds a domain to an organization.
 
         Publish its `txt_record`, and then verify it. Until then, it reserves nothing. An organization has at most
-        20.
+        20. Permission: `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6162,7 +6162,8 @@ class AsyncClient(AsyncBaseClient):
 
         Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response, and
         ends when you no longer administer the organization. The directory sees only the organization's members
-        and groups, accepts only addresses at its verified domains, and sets no passwords.
+        and groups, accepts only addresses at its verified domains, and sets no passwords. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6185,7 +6186,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.NewApiKey:
         """Creates another key for an organization's directory.
 
-        A directory has at most five.
+        A directory has at most five. Permission: `iam:organizations:write`, except for the organization's
+        administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6212,7 +6214,8 @@ class AsyncClient(AsyncBaseClient):
         `kind` is `oidc`, `entra`, `google` or `saml`, and its URLs must be public. The organization must have a
         verified domain: these are the provider's `domains`. It is always `hidden`, and `groups` maps to the
         account's `organization_roles`. `exclusive` and its options are rejected: use the organization's
-        `require_sso`. A session from this provider is good for this organization alone.
+        `require_sso`. A session from this provider is good for this organization alone. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6229,7 +6232,8 @@ class AsyncClient(AsyncBaseClient):
     async def delete_organization(self, organization: str, **options: Unpack[ConditionalOptions]) -> None:
         """Deletes an organization.
 
-        This requires `iam:organizations:write`. Its sessions end at once, and its users stay.
+        Its own administrators cannot do this. Its sessions end at once, and its users stay. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6250,7 +6254,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> None:
         """Deletes a directory of an organization, and its keys.
 
-        The members and groups that it has provisioned stay.
+        The members and groups that it has provisioned stay. Permission: `iam:organizations:write`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6273,7 +6278,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> None:
         """Deletes an identity provider of an organization.
 
-        The sessions that it opened end. The members stay.
+        The sessions that it opened end. The members stay. Permission: `iam:organizations:write`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6290,6 +6296,8 @@ class AsyncClient(AsyncBaseClient):
 
     async def get_organization(self, organization: str, **options: Unpack[ReadOptions]) -> types.CustomerOrganization:
         """Shows an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6309,6 +6317,8 @@ class AsyncClient(AsyncBaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationDirectory:
         """Shows a directory of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6331,6 +6341,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.IdentityProvider:
         """Shows an identity provider of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `provider`: The identity provider's ID.
@@ -6351,6 +6363,8 @@ class AsyncClient(AsyncBaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationMember:
         """Shows a member of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6376,7 +6390,8 @@ class AsyncClient(AsyncBaseClient):
 
         They may be users already. Only the email has the link, so this requires an SMTP server. The link is valid
         for 7 days, as long as you administer the organization. A new invitation replaces the organization's
-        earlier one to the same address. An organization can invite at most 100 people a day.
+        earlier one to the same address. An organization can invite at most 100 people a day. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6417,7 +6432,7 @@ class AsyncClient(AsyncBaseClient):
 
         It has the events `organization.*` about this organization. The account's staff appear without a name or
         an IP address. A page scans a limited part of the account's log, so it can be short or empty and still
-        have a `next`.
+        have a `next`. Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6470,6 +6485,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.OrganizationDirectoryPage:
         """Lists the directories (SCIM clients) of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
         """
         call = Call(
@@ -6488,6 +6505,8 @@ class AsyncClient(AsyncBaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.ApiKeyPage:
         """Lists the keys of an organization's directory.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6508,6 +6527,8 @@ class AsyncClient(AsyncBaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationDomainPage:
         """Lists the domains of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6530,7 +6551,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.OrganizationGroupPage:
         """Lists the groups of an organization.
 
-        Its SCIM clients create them, and set their members.
+        Its SCIM clients create them, and set their members. Permission: `iam:organizations:read`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6574,6 +6596,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.IdentityProviderPage:
         """Lists the identity providers of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
         """
         call = Call(
@@ -6594,6 +6618,8 @@ class AsyncClient(AsyncBaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationInvitationPage:
         """Lists the pending invitations of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6640,6 +6666,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.OrganizationMemberPage:
         """Lists the members of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `limit`: The page size: 1 to 200, by default 50.
@@ -6682,7 +6710,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.OrganizationRolePage:
         """Lists the roles that an organization can assign.
 
-        These are the account's `organization_roles`.
+        These are the account's `organization_roles`. Permission: `iam:organizations:read`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6796,7 +6825,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> None:
         """Removes a domain from an organization.
 
-        Its identity providers and directories no longer accept addresses there.
+        Its identity providers and directories no longer accept addresses there. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6816,7 +6846,8 @@ class AsyncClient(AsyncBaseClient):
 
         The member's sessions there end, with the roles on and below the organization, and the invitations and
         SCIM keys that the member has created. Members may remove themselves. The status is 409 `would_lock_out`
-        for the last administrator.
+        for the last administrator. Permission: `iam:organizations:write`, except for the organization's
+        administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6841,6 +6872,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> None:
         """Revokes a key of an organization's directory.
 
+        Permission: `iam:organizations:write`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `directory`: The directory's ID or name.
@@ -6864,6 +6897,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> None:
         """Revokes an invitation to an organization.
 
+        Permission: `iam:organizations:write`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `invitation`: The invitation's ID.
@@ -6885,6 +6920,8 @@ class AsyncClient(AsyncBaseClient):
         **options: Unpack[WriteOptions],
     ) -> types.OrganizationGroup:
         """Replaces the roles that a group gives in its organization.
+
+        Permission: `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6910,7 +6947,8 @@ class AsyncClient(AsyncBaseClient):
         """Adds a member to an organization, or replaces its roles.
 
         Adding a user and changing `expires_at` require `iam:organizations:write`; the organization's
-        administrators invite instead. The status is 409 `would_lock_out` for its last administrator.
+        administrators invite instead. The status is 409 `would_lock_out` for its last administrator. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6935,7 +6973,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.TestedIdentityProvider:
         """Tests the connection to an identity provider of an organization.
 
-        This reads the discovery document and the signing keys, or for SAML the metadata URL.
+        This reads the discovery document and the signing keys, or for SAML the metadata URL. Permission:
+        `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6959,7 +6998,8 @@ class AsyncClient(AsyncBaseClient):
         """Changes an organization.
 
         Its administrators cannot change `attributes` and `max_members`. Enabling `require_sso` requires a session
-        from its identity provider, or `*`. Sessions that do not meet stricter settings end.
+        from its identity provider, or `*`. Sessions that do not meet stricter settings end. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6982,7 +7022,8 @@ class AsyncClient(AsyncBaseClient):
     ) -> types.IdentityProvider:
         """Changes, disables or enables an identity provider of an organization.
 
-        With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider.
+        With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -7009,7 +7050,8 @@ class AsyncClient(AsyncBaseClient):
 
         The status is 409 `domain_not_verified` if the record is not found, and `domain_taken` if another
         organization or an identity provider of the account has the domain. Keep the record: a domain is suspended
-        when it has been missing for 7 days.
+        when it has been missing for 7 days. Permission: `iam:organizations:write`, except for the organization's
+        administrators.
 
         `organization`: The organization's ID or slug.
 

@@ -6026,7 +6026,7 @@ class Client(BaseClient):
         """Adds a domain to an organization.
 
         Publish its `txt_record`, and then verify it. Until then, it reserves nothing. An organization has at most
-        20.
+        20. Permission: `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6063,7 +6063,8 @@ class Client(BaseClient):
 
         Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response, and
         ends when you no longer administer the organization. The directory sees only the organization's members
-        and groups, accepts only addresses at its verified domains, and sets no passwords.
+        and groups, accepts only addresses at its verified domains, and sets no passwords. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6086,7 +6087,8 @@ class Client(BaseClient):
     ) -> types.NewApiKey:
         """Creates another key for an organization's directory.
 
-        A directory has at most five.
+        A directory has at most five. Permission: `iam:organizations:write`, except for the organization's
+        administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6113,7 +6115,8 @@ class Client(BaseClient):
         `kind` is `oidc`, `entra`, `google` or `saml`, and its URLs must be public. The organization must have a
         verified domain: these are the provider's `domains`. It is always `hidden`, and `groups` maps to the
         account's `organization_roles`. `exclusive` and its options are rejected: use the organization's
-        `require_sso`. A session from this provider is good for this organization alone.
+        `require_sso`. A session from this provider is good for this organization alone. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6130,7 +6133,8 @@ class Client(BaseClient):
     def delete_organization(self, organization: str, **options: Unpack[ConditionalOptions]) -> None:
         """Deletes an organization.
 
-        This requires `iam:organizations:write`. Its sessions end at once, and its users stay.
+        Its own administrators cannot do this. Its sessions end at once, and its users stay. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6151,7 +6155,8 @@ class Client(BaseClient):
     ) -> None:
         """Deletes a directory of an organization, and its keys.
 
-        The members and groups that it has provisioned stay.
+        The members and groups that it has provisioned stay. Permission: `iam:organizations:write`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6174,7 +6179,8 @@ class Client(BaseClient):
     ) -> None:
         """Deletes an identity provider of an organization.
 
-        The sessions that it opened end. The members stay.
+        The sessions that it opened end. The members stay. Permission: `iam:organizations:write`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6191,6 +6197,8 @@ class Client(BaseClient):
 
     def get_organization(self, organization: str, **options: Unpack[ReadOptions]) -> types.CustomerOrganization:
         """Shows an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6210,6 +6218,8 @@ class Client(BaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationDirectory:
         """Shows a directory of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6232,6 +6242,8 @@ class Client(BaseClient):
     ) -> types.IdentityProvider:
         """Shows an identity provider of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `provider`: The identity provider's ID.
@@ -6252,6 +6264,8 @@ class Client(BaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationMember:
         """Shows a member of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6277,7 +6291,8 @@ class Client(BaseClient):
 
         They may be users already. Only the email has the link, so this requires an SMTP server. The link is valid
         for 7 days, as long as you administer the organization. A new invitation replaces the organization's
-        earlier one to the same address. An organization can invite at most 100 people a day.
+        earlier one to the same address. An organization can invite at most 100 people a day. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6318,7 +6333,7 @@ class Client(BaseClient):
 
         It has the events `organization.*` about this organization. The account's staff appear without a name or
         an IP address. A page scans a limited part of the account's log, so it can be short or empty and still
-        have a `next`.
+        have a `next`. Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6371,6 +6386,8 @@ class Client(BaseClient):
     ) -> types.OrganizationDirectoryPage:
         """Lists the directories (SCIM clients) of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
         """
         call = Call(
@@ -6389,6 +6406,8 @@ class Client(BaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.ApiKeyPage:
         """Lists the keys of an organization's directory.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6409,6 +6428,8 @@ class Client(BaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationDomainPage:
         """Lists the domains of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6431,7 +6452,8 @@ class Client(BaseClient):
     ) -> types.OrganizationGroupPage:
         """Lists the groups of an organization.
 
-        Its SCIM clients create them, and set their members.
+        Its SCIM clients create them, and set their members. Permission: `iam:organizations:read`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6475,6 +6497,8 @@ class Client(BaseClient):
     ) -> types.IdentityProviderPage:
         """Lists the identity providers of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
         """
         call = Call(
@@ -6495,6 +6519,8 @@ class Client(BaseClient):
         **options: Unpack[ReadOptions],
     ) -> types.OrganizationInvitationPage:
         """Lists the pending invitations of an organization.
+
+        Permission: `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6541,6 +6567,8 @@ class Client(BaseClient):
     ) -> types.OrganizationMemberPage:
         """Lists the members of an organization.
 
+        Permission: `iam:organizations:read`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `limit`: The page size: 1 to 200, by default 50.
@@ -6579,7 +6607,8 @@ class Client(BaseClient):
     def list_organization_roles(self, organization: str, **options: Unpack[ReadOptions]) -> types.OrganizationRolePage:
         """Lists the roles that an organization can assign.
 
-        These are the account's `organization_roles`.
+        These are the account's `organization_roles`. Permission: `iam:organizations:read`, except for the
+        organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6688,7 +6717,8 @@ class Client(BaseClient):
     def remove_organization_domain(self, organization: str, domain: str, **options: Unpack[WriteOptions]) -> None:
         """Removes a domain from an organization.
 
-        Its identity providers and directories no longer accept addresses there.
+        Its identity providers and directories no longer accept addresses there. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6708,7 +6738,8 @@ class Client(BaseClient):
 
         The member's sessions there end, with the roles on and below the organization, and the invitations and
         SCIM keys that the member has created. Members may remove themselves. The status is 409 `would_lock_out`
-        for the last administrator.
+        for the last administrator. Permission: `iam:organizations:write`, except for the organization's
+        administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6733,6 +6764,8 @@ class Client(BaseClient):
     ) -> None:
         """Revokes a key of an organization's directory.
 
+        Permission: `iam:organizations:write`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `directory`: The directory's ID or name.
@@ -6756,6 +6789,8 @@ class Client(BaseClient):
     ) -> None:
         """Revokes an invitation to an organization.
 
+        Permission: `iam:organizations:write`, except for the organization's administrators.
+
         `organization`: The organization's ID or slug.
 
         `invitation`: The invitation's ID.
@@ -6777,6 +6812,8 @@ class Client(BaseClient):
         **options: Unpack[WriteOptions],
     ) -> types.OrganizationGroup:
         """Replaces the roles that a group gives in its organization.
+
+        Permission: `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6802,7 +6839,8 @@ class Client(BaseClient):
         """Adds a member to an organization, or replaces its roles.
 
         Adding a user and changing `expires_at` require `iam:organizations:write`; the organization's
-        administrators invite instead. The status is 409 `would_lock_out` for its last administrator.
+        administrators invite instead. The status is 409 `would_lock_out` for its last administrator. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6827,7 +6865,8 @@ class Client(BaseClient):
     ) -> types.TestedIdentityProvider:
         """Tests the connection to an identity provider of an organization.
 
-        This reads the discovery document and the signing keys, or for SAML the metadata URL.
+        This reads the discovery document and the signing keys, or for SAML the metadata URL. Permission:
+        `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6851,7 +6890,8 @@ class Client(BaseClient):
         """Changes an organization.
 
         Its administrators cannot change `attributes` and `max_members`. Enabling `require_sso` requires a session
-        from its identity provider, or `*`. Sessions that do not meet stricter settings end.
+        from its identity provider, or `*`. Sessions that do not meet stricter settings end. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
         """
@@ -6874,7 +6914,8 @@ class Client(BaseClient):
     ) -> types.IdentityProvider:
         """Changes, disables or enables an identity provider of an organization.
 
-        With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider.
+        With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider. Permission:
+        `iam:organizations:write`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 
@@ -6901,7 +6942,8 @@ class Client(BaseClient):
 
         The status is 409 `domain_not_verified` if the record is not found, and `domain_taken` if another
         organization or an identity provider of the account has the domain. Keep the record: a domain is suspended
-        when it has been missing for 7 days.
+        when it has been missing for 7 days. Permission: `iam:organizations:write`, except for the organization's
+        administrators.
 
         `organization`: The organization's ID or slug.
 

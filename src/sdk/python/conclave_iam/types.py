@@ -4475,7 +4475,7 @@ class NewOrganizationDirectoryWithKey(TypedDict):
     id: str
     """The directory's ID."""
     name: str
-    """The name."""
+    """The name that its administrators gave it."""
     url: str
     """The base URL of SCIM."""
     api_key: str
@@ -5042,7 +5042,7 @@ class OrganizationDirectory(TypedDict):
     id: str
     """The directory's ID."""
     name: str
-    """The name."""
+    """The name that its administrators gave it."""
     url: str
     """The base URL of SCIM."""
 
@@ -5158,11 +5158,11 @@ class OrganizationMember(TypedDict):
     expires_at: NotRequired[str]
     """When the membership ends (RFC 3339)."""
     first_name: NotRequired[str]
-    """The first name."""
+    """The user's first name."""
     id: str
     """The user's ID."""
     last_name: NotRequired[str]
-    """The last name."""
+    """The user's last name."""
     name: NotRequired[str]
     """The username."""
     roles: list[str]

@@ -2676,6 +2676,7 @@ export abstract class Operations {
    * Adds a domain to an organization
    *
    * Publish its `txt_record`, and then verify it. Until then, it reserves nothing. An organization has at most 20.
+   * Permission: `iam:organizations:write`, except for the organization's administrators.
    */
   addOrganizationDomain(organization: string, body: t.NewOrganizationDomain, options?: c.WriteOptions): c.Call<t.OrganizationDomain> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains`, json: body, response: "json", keyed: true }, options);
@@ -2696,7 +2697,8 @@ export abstract class Operations {
    *
    * Enter `url` and `api_key` in the system that provisions users. The key is shown only in this response, and
    * ends when you no longer administer the organization. The directory sees only the organization's members and
-   * groups, accepts only addresses at its verified domains, and sets no passwords.
+   * groups, accepts only addresses at its verified domains, and sets no passwords. Permission:
+   * `iam:organizations:write`, except for the organization's administrators.
    */
   createOrganizationDirectory(organization: string, body: t.NewOrganizationDirectory, options?: c.WriteOptions): c.Call<t.NewOrganizationDirectoryWithKey> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories`, json: body, response: "json", keyed: true }, options);
@@ -2705,7 +2707,8 @@ export abstract class Operations {
   /**
    * Creates another key for an organization's directory
    *
-   * A directory has at most five.
+   * A directory has at most five. Permission: `iam:organizations:write`, except for the organization's
+   * administrators.
    */
   createOrganizationDirectoryKey(organization: string, directory: string, body?: t.ApiKeyRequest, options?: c.WriteOptions): c.Call<t.NewApiKey> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}/keys`, json: body, response: "json", keyed: true }, options);
@@ -2717,7 +2720,8 @@ export abstract class Operations {
    * `kind` is `oidc`, `entra`, `google` or `saml`, and its URLs must be public. The organization must have a
    * verified domain: these are the provider's `domains`. It is always `hidden`, and `groups` maps to the account's
    * `organization_roles`. `exclusive` and its options are rejected: use the organization's `require_sso`. A
-   * session from this provider is good for this organization alone.
+   * session from this provider is good for this organization alone. Permission: `iam:organizations:write`, except
+   * for the organization's administrators.
    */
   createOrganizationIdentityProvider(organization: string, body: t.NewIdentityProvider, options?: c.WriteOptions): c.Call<t.IdentityProvider> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers`, json: body, response: "json", keyed: true }, options);
@@ -2726,7 +2730,8 @@ export abstract class Operations {
   /**
    * Deletes an organization
    *
-   * This requires `iam:organizations:write`. Its sessions end at once, and its users stay.
+   * Its own administrators cannot do this. Its sessions end at once, and its users stay. Permission:
+   * `iam:organizations:write`, except for the organization's administrators.
    */
   deleteOrganization(organization: string, options?: c.ConditionalOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}`, keyed: true }, options);
@@ -2735,7 +2740,8 @@ export abstract class Operations {
   /**
    * Deletes a directory of an organization, and its keys
    *
-   * The members and groups that it has provisioned stay.
+   * The members and groups that it has provisioned stay. Permission: `iam:organizations:write`, except for the
+   * organization's administrators.
    */
   deleteOrganizationDirectory(organization: string, directory: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}`, keyed: true }, options);
@@ -2744,28 +2750,45 @@ export abstract class Operations {
   /**
    * Deletes an identity provider of an organization
    *
-   * The sessions that it opened end. The members stay.
+   * The sessions that it opened end. The members stay. Permission: `iam:organizations:write`, except for the
+   * organization's administrators.
    */
   deleteOrganizationIdentityProvider(organization: string, provider: string, options?: c.ConditionalOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}`, keyed: true }, options);
   }
 
-  /** Shows an organization */
+  /**
+   * Shows an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   getOrganization(organization: string, options?: c.ReadOptions): c.Call<t.CustomerOrganization> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}`, response: "json" }, options);
   }
 
-  /** Shows a directory of an organization */
+  /**
+   * Shows a directory of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   getOrganizationDirectory(organization: string, directory: string, options?: c.ReadOptions): c.Call<t.OrganizationDirectory> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}`, response: "json" }, options);
   }
 
-  /** Shows an identity provider of an organization */
+  /**
+   * Shows an identity provider of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   getOrganizationIdentityProvider(organization: string, provider: string, options?: c.ReadOptions): c.Call<t.IdentityProvider> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}`, response: "json" }, options);
   }
 
-  /** Shows a member of an organization */
+  /**
+   * Shows a member of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   getOrganizationMember(organization: string, user: string, options?: c.ReadOptions): c.Call<t.OrganizationMember> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members/${user}`, response: "json" }, options);
   }
@@ -2775,7 +2798,8 @@ export abstract class Operations {
    *
    * They may be users already. Only the email has the link, so this requires an SMTP server. The link is valid for
    * 7 days, as long as you administer the organization. A new invitation replaces the organization's earlier one
-   * to the same address. An organization can invite at most 100 people a day.
+   * to the same address. An organization can invite at most 100 people a day. Permission:
+   * `iam:organizations:write`, except for the organization's administrators.
    */
   inviteOrganizationMembers(organization: string, body: t.NewOrganizationInvitations, options?: c.WriteOptions): c.Call<t.SentOrganizationInvitations> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations`, json: body, response: "json", keyed: true }, options);
@@ -2795,7 +2819,7 @@ export abstract class Operations {
    *
    * It has the events `organization.*` about this organization. The account's staff appear without a name or an IP
    * address. A page scans a limited part of the account's log, so it can be short or empty and still have a
-   * `next`.
+   * `next`. Permission: `iam:organizations:read`, except for the organization's administrators.
    */
   listOrganizationAudit(organization: string, query?: t.ListOrganizationAuditQuery, options?: c.ReadOptions): c.Call<t.OrganizationAuditRecordPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/audit`, query, queryKeys: ["action", "since", "until", "limit", "cursor"], response: "json" }, options);
@@ -2806,17 +2830,29 @@ export abstract class Operations {
     return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/audit`, query, queryKeys: ["action", "since", "until", "limit", "cursor"], response: "json" }, options);
   }
 
-  /** Lists the directories (SCIM clients) of an organization */
+  /**
+   * Lists the directories (SCIM clients) of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   listOrganizationDirectories(organization: string, options?: c.ReadOptions): c.Call<t.OrganizationDirectoryPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories`, response: "json" }, options);
   }
 
-  /** Lists the keys of an organization's directory */
+  /**
+   * Lists the keys of an organization's directory
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   listOrganizationDirectoryKeys(organization: string, directory: string, options?: c.ReadOptions): c.Call<t.ApiKeyPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}/keys`, response: "json" }, options);
   }
 
-  /** Lists the domains of an organization */
+  /**
+   * Lists the domains of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   listOrganizationDomains(organization: string, options?: c.ReadOptions): c.Call<t.OrganizationDomainPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains`, response: "json" }, options);
   }
@@ -2824,7 +2860,8 @@ export abstract class Operations {
   /**
    * Lists the groups of an organization
    *
-   * Its SCIM clients create them, and set their members.
+   * Its SCIM clients create them, and set their members. Permission: `iam:organizations:read`, except for the
+   * organization's administrators.
    */
   listOrganizationGroups(organization: string, query?: t.ListOrganizationGroupsQuery, options?: c.ReadOptions): c.Call<t.OrganizationGroupPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/groups`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
@@ -2835,12 +2872,20 @@ export abstract class Operations {
     return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/groups`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
-  /** Lists the identity providers of an organization */
+  /**
+   * Lists the identity providers of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   listOrganizationIdentityProviders(organization: string, options?: c.ReadOptions): c.Call<t.IdentityProviderPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers`, response: "json" }, options);
   }
 
-  /** Lists the pending invitations of an organization */
+  /**
+   * Lists the pending invitations of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   listOrganizationInvitations(organization: string, query?: t.ListOrganizationInvitationsQuery, options?: c.ReadOptions): c.Call<t.OrganizationInvitationPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
@@ -2850,7 +2895,11 @@ export abstract class Operations {
     return this.items({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
 
-  /** Lists the members of an organization */
+  /**
+   * Lists the members of an organization
+   *
+   * Permission: `iam:organizations:read`, except for the organization's administrators.
+   */
   listOrganizationMembers(organization: string, query?: t.ListOrganizationMembersQuery, options?: c.ReadOptions): c.Call<t.OrganizationMemberPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members`, query, queryKeys: ["limit", "cursor"], response: "json" }, options);
   }
@@ -2863,7 +2912,8 @@ export abstract class Operations {
   /**
    * Lists the roles that an organization can assign
    *
-   * These are the account's `organization_roles`.
+   * These are the account's `organization_roles`. Permission: `iam:organizations:read`, except for the
+   * organization's administrators.
    */
   listOrganizationRoles(organization: string, options?: c.ReadOptions): c.Call<t.OrganizationRolePage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/roles`, response: "json" }, options);
@@ -2900,7 +2950,8 @@ export abstract class Operations {
   /**
    * Removes a domain from an organization
    *
-   * Its identity providers and directories no longer accept addresses there.
+   * Its identity providers and directories no longer accept addresses there. Permission:
+   * `iam:organizations:write`, except for the organization's administrators.
    */
   removeOrganizationDomain(organization: string, domain: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains/${domain}`, keyed: true }, options);
@@ -2911,23 +2962,35 @@ export abstract class Operations {
    *
    * The member's sessions there end, with the roles on and below the organization, and the invitations and SCIM
    * keys that the member has created. Members may remove themselves. The status is 409 `would_lock_out` for the
-   * last administrator.
+   * last administrator. Permission: `iam:organizations:write`, except for the organization's administrators.
    */
   removeOrganizationMember(organization: string, user: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members/${user}`, keyed: true }, options);
   }
 
-  /** Revokes a key of an organization's directory */
+  /**
+   * Revokes a key of an organization's directory
+   *
+   * Permission: `iam:organizations:write`, except for the organization's administrators.
+   */
   revokeOrganizationDirectoryKey(organization: string, directory: string, key: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/directories/${directory}/keys/${key}`, keyed: true }, options);
   }
 
-  /** Revokes an invitation to an organization */
+  /**
+   * Revokes an invitation to an organization
+   *
+   * Permission: `iam:organizations:write`, except for the organization's administrators.
+   */
   revokeOrganizationInvitation(organization: string, invitation: string, options?: c.WriteOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/invitations/${invitation}`, keyed: true }, options);
   }
 
-  /** Replaces the roles that a group gives in its organization */
+  /**
+   * Replaces the roles that a group gives in its organization
+   *
+   * Permission: `iam:organizations:write`, except for the organization's administrators.
+   */
   setOrganizationGroupRoles(organization: string, group: string, body: t.OrganizationGroupRoles, options?: c.WriteOptions): c.Call<t.OrganizationGroup> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/groups/${group}/roles`, json: body, response: "json", keyed: true }, options);
   }
@@ -2936,7 +2999,8 @@ export abstract class Operations {
    * Adds a member to an organization, or replaces its roles
    *
    * Adding a user and changing `expires_at` require `iam:organizations:write`; the organization's administrators
-   * invite instead. The status is 409 `would_lock_out` for its last administrator.
+   * invite instead. The status is 409 `would_lock_out` for its last administrator. Permission:
+   * `iam:organizations:write`, except for the organization's administrators.
    */
   setOrganizationMember(organization: string, user: string, body: t.OrganizationMembership, options?: c.WriteOptions): c.Call<t.OrganizationMember> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/members/${user}`, json: body, response: "json", keyed: true }, options);
@@ -2945,7 +3009,8 @@ export abstract class Operations {
   /**
    * Tests the connection to an identity provider of an organization
    *
-   * This reads the discovery document and the signing keys, or for SAML the metadata URL.
+   * This reads the discovery document and the signing keys, or for SAML the metadata URL. Permission:
+   * `iam:organizations:read`, except for the organization's administrators.
    */
   testOrganizationIdentityProvider(organization: string, provider: string, options?: c.ReadOptions): c.Call<t.TestedIdentityProvider> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}/test`, response: "json" }, options);
@@ -2955,7 +3020,8 @@ export abstract class Operations {
    * Changes an organization
    *
    * Its administrators cannot change `attributes` and `max_members`. Enabling `require_sso` requires a session
-   * from its identity provider, or `*`. Sessions that do not meet stricter settings end.
+   * from its identity provider, or `*`. Sessions that do not meet stricter settings end. Permission:
+   * `iam:organizations:write`, except for the organization's administrators.
    */
   updateOrganization(organization: string, body: t.OrganizationPatch, options?: c.ConditionalOptions): c.Call<t.CustomerOrganization> {
     return this.call({ method: "PATCH", path: () => path`/v1/accounts/${this.account}/organizations/${organization}`, json: body, response: "json", keyed: true }, options);
@@ -2964,7 +3030,8 @@ export abstract class Operations {
   /**
    * Changes, disables or enables an identity provider of an organization
    *
-   * With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider.
+   * With `require_sso`, the status is 409 `would_lock_out` for the last enabled provider. Permission:
+   * `iam:organizations:write`, except for the organization's administrators.
    */
   updateOrganizationIdentityProvider(organization: string, provider: string, body: t.IdentityProviderSettings, options?: c.ConditionalOptions): c.Call<t.IdentityProvider> {
     return this.call({ method: "PATCH", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/identity-providers/${provider}`, json: body, response: "json", keyed: true }, options);
@@ -2975,7 +3042,7 @@ export abstract class Operations {
    *
    * The status is 409 `domain_not_verified` if the record is not found, and `domain_taken` if another organization
    * or an identity provider of the account has the domain. Keep the record: a domain is suspended when it has been
-   * missing for 7 days.
+   * missing for 7 days. Permission: `iam:organizations:write`, except for the organization's administrators.
    */
   verifyOrganizationDomain(organization: string, domain: string, body?: t.DomainVerification, options?: c.WriteOptions): c.Call<t.OrganizationDomain> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/domains/${domain}/verify`, json: body, response: "json", keyed: true }, options);

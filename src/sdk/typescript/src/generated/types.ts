@@ -4458,7 +4458,7 @@ export interface NewOrganizationDirectoryWithKey {
   created_at: string;
   /** The directory's ID. */
   id: string;
-  /** The name. */
+  /** The name that its administrators gave it. */
   name: string;
   /** The base URL of SCIM. */
   url: string;
@@ -5022,7 +5022,7 @@ export interface OrganizationDirectory {
   created_at: string;
   /** The directory's ID. */
   id: string;
-  /** The name. */
+  /** The name that its administrators gave it. */
   name: string;
   /** The base URL of SCIM. */
   url: string;
@@ -5128,11 +5128,11 @@ export interface OrganizationMember {
   email?: string;
   /** When the membership ends (RFC 3339). */
   expires_at?: string;
-  /** The first name. */
+  /** The user's first name. */
   first_name?: string;
   /** The user's ID. */
   id: string;
-  /** The last name. */
+  /** The user's last name. */
   last_name?: string;
   /** The username. */
   name?: string;
