@@ -26,7 +26,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use serde::Serialize;
 
 use crate::hash::Hash;
-use crate::{Binding, Client, Group, HashKey, Password, Role, User};
+use crate::{Binding, Client, Group, HashKey, Membership, Organization, Password, Role, User};
 pub use keycloak::RealmName;
 pub use ldif::Domain;
 pub use received::{Received, Totals};
@@ -128,7 +128,7 @@ impl Settings {
     }
 }
 
-/// One thing to write. Entries come in the order of the variants, except that members follow their group.
+/// One thing to write. Entries come in the order of the variants, except that members follow their group or organization.
 #[derive(Clone, Copy, Debug)]
 pub enum Entry<'a> {
     Role(&'a Role),
@@ -138,6 +138,8 @@ pub enum Entry<'a> {
     Client(&'a Client),
     HashKey(&'a HashKey),
     User(ExportedUser<'a>),
+    Organization(&'a Organization),
+    Membership(&'a Membership),
     Binding(&'a Binding),
 }
 

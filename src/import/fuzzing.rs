@@ -79,7 +79,13 @@ fn check(contents: &[&[u8]], format: Option<Format>) -> Result<Vec<Item>, Error>
                 user.position
             }
             Item::Problem(problem) => problem.position,
-            Item::Group(_) | Item::Role(_) | Item::Binding(_) | Item::Client(_) | Item::HashKey(_) => {
+            Item::Group(_)
+            | Item::Role(_)
+            | Item::Organization(_)
+            | Item::Membership(_)
+            | Item::Binding(_)
+            | Item::Client(_)
+            | Item::HashKey(_) => {
                 continue;
             }
         };

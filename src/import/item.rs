@@ -13,6 +13,9 @@ pub enum Item {
     Group(Group),
     /// Optional for a role that only users or groups name.
     Role(Role),
+    Organization(Organization),
+    /// Follows its organization.
+    Membership(Membership),
     Binding(Binding),
     Client(Client),
     HashKey(HashKey),
@@ -172,6 +175,39 @@ pub enum Manages {
         roles: Vec<String>,
         groups: Vec<String>,
     },
+}
+
+/// A customer of a product.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Organization {
+    pub position: Position,
+    /// The ID at the source, as applications know it.
+    pub id: String,
+    /// As the source has it.
+    pub slug: String,
+    pub name: String,
+    /// As the API writes it.
+    pub require: Option<String>,
+    /// A JSON object.
+    pub attributes: Option<String>,
+    pub max_members: Option<u32>,
+    /// Each with whether it is verified.
+    pub domains: Vec<(String, bool)>,
+}
+
+/// A user in an organization. Her roles there are bindings.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Membership {
+    pub position: Position,
+    /// By [`Organization::id`].
+    pub organization: String,
+    /// By [`User::id`].
+    pub user: Option<String>,
+    /// Names her in the report, and finds a user without an ID.
+    pub login: String,
+    pub is_administrator: bool,
+    /// In milliseconds since 1970.
+    pub expires_at: Option<u64>,
 }
 
 /// A role on a resource, or with an end. Only from the format `conclave`.

@@ -10,6 +10,7 @@ mod flows;
 mod format;
 mod groups;
 mod mappers;
+mod organizations;
 mod redirects;
 mod roles;
 mod saml;
@@ -63,6 +64,7 @@ pub(crate) fn read(sources: &[Source<'_>], out: &mut Output<'_>) -> Result<(), E
         for user in user_files.iter().chain([&realm]).flat_map(|document| document.list("federatedUsers")) {
             reader.read_uncopied(user, &storage, &flows, out)?;
         }
+        organizations::read(&realm, listed(), out)?;
     }
     let (people, mut services) = reader.finish();
     if has_users && people == 0 {

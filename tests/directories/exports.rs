@@ -6,6 +6,7 @@ mod commands;
 mod crash;
 mod end_dates;
 mod names;
+mod organizations;
 mod restrictions;
 mod round_trip;
 

@@ -3,6 +3,7 @@
 mod engine;
 mod leavers;
 mod meetings;
+mod organizations;
 mod products;
 mod revocations;
 mod samples;

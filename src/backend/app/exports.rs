@@ -6,6 +6,7 @@
 mod changes;
 mod clients;
 mod contents;
+mod organizations;
 mod users;
 
 use std::sync::Arc;

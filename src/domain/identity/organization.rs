@@ -30,7 +30,7 @@ pub mod sso;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use crate::binding::Target;
+use crate::binding::{BindingKey, Grantee, Target};
 use crate::openid::assurance::Assurance;
 use crate::rows::tables;
 use crate::slug::Slug;
@@ -129,6 +129,13 @@ pub fn target(id: GroupId) -> Target {
 pub fn id_in(resource: &Target) -> Option<GroupId> {
     let id = resource.id().filter(|_| resource.kind() == Some(RESOURCE_TYPE))?.parse().ok()?;
     (target(id) == *resource).then_some(id)
+}
+
+/// Whether the binding has ended with a membership, and only awaits its purge.
+pub fn is_void(rows: &dyn Read, account: AccountId, key: &BindingKey) -> Result<bool, Rejection> {
+    let Grantee::Principal(principal) = &key.grantee else { return Ok(false) };
+    let ancestors = crate::resource::ancestors_of(rows, account, &key.on)?;
+    leaving::is_purging(rows, account, principal, &ancestors.unwrap_or_default())
 }
 
 pub(crate) fn exists(rows: &dyn Read, account: AccountId, id: GroupId) -> bool {

@@ -25,6 +25,7 @@ mod invitations;
 mod leavers;
 mod marks;
 mod memberships;
+mod organizations;
 mod recognition;
 mod record;
 mod rehearsal;
@@ -62,6 +63,7 @@ pub use end_dates::ImportedEndDates;
 pub use grants::may_copy_role;
 pub use marks::arrived_at;
 pub(crate) use marks::{UserMark, forget_user};
+pub use organizations::{ImportedDomain, ImportedMember, ImportedOrganization};
 pub use recognition::{
     is_known_only_by_id, is_known_only_without_id, is_renumbered, is_same_person, needs_password,
 };
@@ -270,6 +272,14 @@ impl Rule for ImportCommand {
         let spec = |level, callers| Spec::new(level, callers).standalone("an import has commands of its own");
         match self {
             Self::Start { .. } | Self::Stop { .. } => spec(level::IMPORTS, Callers::SignedIn),
+            Self::Step { records, .. } if records.iter().any(Record::names_organization) => {
+                spec(level::ORGANIZATIONS, Callers::System).unaudited()
+            }
+            Self::DetailedStep { records, .. }
+                if records.iter().any(|one| one.record.names_organization()) =>
+            {
+                spec(level::ORGANIZATIONS, Callers::System).unaudited()
+            }
             Self::Step { records, .. } if records.iter().any(Record::names_entry) => {
                 spec(level::DIRECTORY_IMPORTS, Callers::System).unaudited()
             }

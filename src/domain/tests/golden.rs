@@ -29,6 +29,7 @@ mod mails;
 mod migration;
 mod offboarding;
 mod openid;
+mod organizations;
 mod provisioning;
 mod purges;
 mod refusals;
@@ -191,6 +192,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         vec![Action::Alert(alerts::DISMISS)],
         access_requests::commands().into_iter().map(Action::AccessRequest).collect(),
         access_reviews::commands().into_iter().map(Action::AccessReview).collect(),
+        organizations::commands().into_iter().map(Action::Organization).collect(),
     ];
     actions.concat()
 }

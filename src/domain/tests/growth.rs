@@ -23,7 +23,15 @@ use trial::Trial;
 pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 12] = [
+const REASONS: [(&str, &[&str]); 14] = [
+    (
+        "It reads the rows of one organization or one member. `properties::organizations` counts them.",
+        &["Organization"],
+    ),
+    (
+        "It runs `RequestDevice` or `DecideDevice`, and reads one organization.",
+        &["OpenId RequestDeviceFor", "OpenId AllowDeviceIn"],
+    ),
     (
         "It reads and writes a few rows of one provider.",
         &[

@@ -4,7 +4,7 @@
 //! Each property has a file: [`isolation`], [`indexes`], [`trail`], [`sessions`], [`escalation`], [`holding`],
 //! [`holders`], [`guesses`], [`restores`], [`files`], [`mails`], [`events`], [`repair`], [`step_up`], [`protocols`],
 //! [`guards`], [`offboarding`], [`effective`], [`preview`], [`purges`], [`end_dates`], [`resources`], [`decisions`],
-//! [`workloads`], [`leases`], [`onboarding`]. This file tests that replicas agree.
+//! [`workloads`], [`leases`], [`onboarding`], [`organizations`]. This file tests that replicas agree.
 //! `PROPTEST_CASES=2000 PROPTEST_RNG_SEED=$RANDOM cargo test properties` tries more and other histories.
 
 mod access;
@@ -30,6 +30,7 @@ mod mails;
 mod manager_invitations;
 mod offboarding;
 mod onboarding;
+mod organizations;
 mod pools;
 mod posix_attributes;
 mod preview;

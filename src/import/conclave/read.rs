@@ -8,7 +8,8 @@ use crate::output::Output;
 use crate::source::Source;
 use crate::{
     AwaitedPassword, Binding, Carried, Client, EmailState, EndDates, Error, Grantee, Group, HashKey,
-    Identity, Item, Manages, NoPassword, Only, Role, Secret, User, count, date, hash, text,
+    Identity, Item, Manages, Membership, NoPassword, Only, Organization, Role, Secret, User, count, date,
+    hash, text,
 };
 
 const FIRST: &str = "conclave_export";
@@ -104,6 +105,32 @@ fn read_record(kind: &str, json: Json<'_>, version: u32, out: &mut Output<'_>) -
             let key =
                 text::base64(&key).ok_or_else(|| json.error("`key` is not base64; export the file again"))?;
             Item::HashKey(HashKey { id, key: Secret(key) })
+        }
+        "organization" => {
+            let record::Organization { id, slug, name, require, attributes, max_members } = json.parse()?;
+            let attributes = attributes.map(|members| Value::Object(members).to_string());
+            let domains = Vec::new();
+            Item::Organization(Organization {
+                position,
+                id,
+                slug,
+                name,
+                require,
+                attributes,
+                max_members,
+                domains,
+            })
+        }
+        "member" => {
+            let record::Member { organization, user, administrator, expires_at } = json.parse()?;
+            Item::Membership(Membership {
+                position,
+                organization,
+                login: user.clone(),
+                user: Some(user),
+                is_administrator: administrator,
+                expires_at: time(json, "expires_at", expires_at.as_deref())?,
+            })
         }
         "binding" => Item::Binding(binding(json)?),
         _ => {

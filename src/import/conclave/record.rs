@@ -14,6 +14,8 @@ pub(super) enum Record {
     Client(Client),
     HashKey(HashKey),
     User(Box<User>),
+    Organization(Organization),
+    Member(Member),
     Binding(Binding),
     End(End),
 }
@@ -164,6 +166,30 @@ pub(super) struct Binding {
     pub(super) principal: String,
     pub(super) role: String,
     pub(super) on: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) expires_at: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Organization {
+    pub(super) id: String,
+    pub(super) slug: String,
+    pub(super) name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) require: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) attributes: Option<Map<String, Value>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) max_members: Option<u32>,
+}
+
+/// Both are IDs.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Member {
+    pub(super) organization: String,
+    pub(super) user: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) administrator: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) expires_at: Option<String>,
 }

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use super::record::{self, Keyword, Record};
 use super::{VERSION, VERSION_WITH_END_DATES};
 use crate::export::{Entry, ExportedUser, Layout, Settings, time, write_json};
-use crate::{AwaitedPassword, Binding, EmailState, Grantee, Group, Identity, Manages, Role};
+use crate::{AwaitedPassword, Binding, EmailState, Grantee, Group, Identity, Manages, Organization, Role};
 
 pub(crate) struct Lines {
     records: u64,
@@ -39,6 +39,24 @@ impl Layout for Lines {
                 Record::HashKey(record::HashKey { id: key.id.clone(), key: STANDARD.encode(&key.key.0) })
             }
             Entry::User(one) => Record::User(Box::new(user(one))),
+            Entry::Organization(one) => {
+                let Organization { id, slug, name, require, attributes, max_members, .. } = one.clone();
+                let attributes = attributes.and_then(|json| serde_json::from_str(&json).ok());
+                Record::Organization(record::Organization {
+                    id,
+                    slug,
+                    name,
+                    require,
+                    attributes,
+                    max_members,
+                })
+            }
+            Entry::Membership(one) => Record::Member(record::Member {
+                organization: one.organization.clone(),
+                user: one.user.clone().unwrap_or_default(),
+                administrator: one.is_administrator,
+                expires_at: one.expires_at.map(time),
+            }),
             Entry::Binding(one) => Record::Binding(binding(one.clone())),
         };
         line(&record, out);

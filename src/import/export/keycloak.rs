@@ -70,7 +70,11 @@ impl Layout for Realm {
                 self.write_head(out);
                 self.write_user(self.user(user), out);
             }
-            Entry::Member(_) | Entry::HashKey(_) | Entry::Binding(_) => {}
+            Entry::Member(_)
+            | Entry::HashKey(_)
+            | Entry::Organization(_)
+            | Entry::Membership(_)
+            | Entry::Binding(_) => {}
         }
     }
 

@@ -151,7 +151,12 @@ impl Layout for Directory {
                 self.needs_member = false;
             }
             Entry::User(user) => self.user(user, out),
-            Entry::Role(_) | Entry::Client(_) | Entry::HashKey(_) | Entry::Binding(_) => {}
+            Entry::Role(_)
+            | Entry::Client(_)
+            | Entry::HashKey(_)
+            | Entry::Organization(_)
+            | Entry::Membership(_)
+            | Entry::Binding(_) => {}
         }
     }
 

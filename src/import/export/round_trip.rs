@@ -188,7 +188,13 @@ fn import(format: ExportFormat, file: &[u8]) -> Result<Account, String> {
             Item::Group(group) => copy.groups.push(group),
             Item::Role(role) => copy.roles.push(role.name),
             Item::Problem(problem) if !problem.is_skipped => {}
-            Item::Problem(_) | Item::Skipped(_) | Item::Binding(_) | Item::Client(_) | Item::HashKey(_) => {
+            Item::Problem(_)
+            | Item::Skipped(_)
+            | Item::Organization(_)
+            | Item::Membership(_)
+            | Item::Binding(_)
+            | Item::Client(_)
+            | Item::HashKey(_) => {
                 return Err(format!("{item:?}"));
             }
         }

@@ -113,6 +113,8 @@ pub(super) fn write_with(settings: &Settings, items: &[Item]) -> Vec<u8> {
             }
             Item::Group(group) => Entry::Group(group),
             Item::Role(role) => Entry::Role(role),
+            Item::Organization(organization) => Entry::Organization(organization),
+            Item::Membership(membership) => Entry::Membership(membership),
             Item::Binding(binding) => Entry::Binding(binding),
             Item::Client(client) => Entry::Client(client),
             Item::HashKey(key) => Entry::HashKey(key),

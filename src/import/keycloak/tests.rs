@@ -30,7 +30,11 @@ fn read_files(files: &[(&str, &Value)], only: Option<Only>) -> Result<Read, Stri
             }
             Item::Role(role) => read.lines.push(format!("role {}", role.name)),
             Item::Problem(problem) => read.lines.push(format!("{} {}", problem.code, problem.login)),
-            Item::Binding(_) | Item::HashKey(_) | Item::Skipped(_) => panic!("{item:?}"),
+            Item::Organization(_)
+            | Item::Membership(_)
+            | Item::Binding(_)
+            | Item::HashKey(_)
+            | Item::Skipped(_) => panic!("{item:?}"),
         }
         Ok(())
     });

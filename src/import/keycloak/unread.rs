@@ -161,7 +161,7 @@ const DEFAULT_COMPONENTS: &str = "rsa-generated rsa-enc-generated hmac-generated
     allowed-protocol-mappers allowed-client-templates registration-web-origins trusted-hosts";
 
 const REALM: Fields = Fields {
-    known: "id realm enabled keycloakVersion notBefore users federatedUsers roles groups defaultRole clients \
+    known: "id realm enabled keycloakVersion notBefore users federatedUsers roles groups defaultRole clients organizations organizationsEnabled \
             clientScopes scopeMappings clientScopeMappings defaultDefaultClientScopes defaultOptionalClientScopes \
             attributes components identityProviders browserSecurityHeaders browserFlow authenticationFlows \
             authenticatorConfig requiredActions passwordPolicy clientPolicies clientProfiles accessTokenLifespan* \
@@ -186,7 +186,7 @@ const REALM: Fields = Fields {
                adminEventsEnabled adminEventsDetailsEnabled internationalizationEnabled registrationFlow=registration \
                directGrantFlow=directgrant resetCredentialsFlow=resetcredentials clientAuthenticationFlow=clients \
                dockerAuthenticationFlow=dockerauth firstBrokerLoginFlow=firstbrokerlogin userManagedAccessAllowed \
-               organizationsEnabled verifiableCredentialsEnabled adminPermissionsEnabled scimApiEnabled \
+               verifiableCredentialsEnabled adminPermissionsEnabled scimApiEnabled \
                webAuthnPolicy*=notspecified webAuthnPolicyPasswordlessRequireResidentKey=Yes",
     protective: "verifyEmail requiredCredentials offlineSession* clientOfflineSession* resetCredentialsFlow \
                  clientAuthenticationFlow firstBrokerLoginFlow maxSecondaryAuthFailures webAuthnPolicy*",

@@ -286,7 +286,7 @@ fn is_partial(user: Json<'_>) -> bool {
 }
 
 /// Keycloak stores each attribute as a list.
-fn single(value: Value) -> Value {
+pub(super) fn single(value: Value) -> Value {
     match value.as_array().map(Vec::as_slice) {
         Some([one]) => one.clone(),
         _ => value,

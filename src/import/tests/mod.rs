@@ -53,7 +53,12 @@ impl Read {
                 Some(format!("{} {} {}", if it.is_skipped { "skip" } else { "warn" }, it.code, it.login))
             }
             Item::HashKey(_) => Some("key".to_owned()),
-            Item::Role(_) | Item::Binding(_) | Item::Client(_) | Item::Skipped(_) => None,
+            Item::Role(_)
+            | Item::Organization(_)
+            | Item::Membership(_)
+            | Item::Binding(_)
+            | Item::Client(_)
+            | Item::Skipped(_) => None,
         };
         self.items.iter().filter_map(line).map(|line| line.trim_end().to_owned()).collect()
     }

@@ -127,7 +127,6 @@ fn a_setting_of_a_realm_has_a_line_unless_it_is_the_default() {
         ("browserFlow", json!("browser"), json!("gone"), "protection_lost"),
         ("passwordPolicy", json!("hashIterations(9)"), json!("length(12)"), "protection_lost"),
         ("eventsListeners", json!(["jboss-logging"]), json!(["email"]), "setting_left_out"),
-        ("organizations", json!([]), json!([{"name": "a"}]), "setting_left_out"),
         ("neverSeen", json!(null), json!(false), "setting_left_out"),
     ] {
         let counts = [default, other].map(|value| {

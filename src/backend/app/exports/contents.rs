@@ -18,7 +18,7 @@ use crate::domain::ldap::{self, posix};
 use crate::domain::openid::{email, source_role};
 use crate::domain::role::{self, Role};
 use crate::domain::{
-    AccountId, GroupId, Label, Principal, Rejection, RoleName, Stored, end_date, membership,
+    AccountId, GroupId, Label, Principal, Rejection, RoleName, Stored, end_date, membership, organization,
 };
 
 /// The account at one revision.
@@ -101,6 +101,7 @@ impl Contents<'_> {
         }
         self.write_users(&mut out)?;
         if self.format == ExportFormat::Conclave {
+            self.write_organizations(&mut out)?;
             self.write_bindings(&groups, &mut out)?;
         }
         out.finish()
@@ -187,7 +188,9 @@ impl Contents<'_> {
     fn write_bindings(&self, groups: &[&Group], out: &mut Output) -> Written {
         let now = self.app.now(self.rows);
         let mut write = |grantee: item::Grantee, binding: &Binding| -> Written {
-            if binding.validity.has_expired(now) {
+            if binding.validity.has_expired(now)
+                || organization::is_void(self.rows, self.account, &binding.key)?
+            {
                 return Ok(());
             }
             out.write(Entry::Binding(&item::Binding {

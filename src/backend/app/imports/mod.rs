@@ -11,6 +11,7 @@ mod directory_users;
 mod end_dates;
 mod inventory;
 mod notes;
+mod organizations;
 mod repetitions;
 mod revocations;
 mod run;

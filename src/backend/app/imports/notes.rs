@@ -17,6 +17,11 @@ pub(super) fn of(screen: &Screen<'_>, of_parser: Vec<String>) -> Result<Vec<Stri
             counts.claimed
         ));
     }
+    let organizations = screen.organizations.definitions.record_count();
+    if organizations > 0 {
+        let members = screen.organizations.members.record_count();
+        notes.push(format!("Organizations: {organizations}, with {members} memberships."));
+    }
     if counts.expiring > 0 {
         notes.push(format!("Users with an end date: {}.", counts.expiring));
     }

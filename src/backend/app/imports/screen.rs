@@ -7,6 +7,7 @@ use conclave_import::{Client, Error, Item, Only, Position, Problem, Summary};
 use super::batches::Batches;
 use super::definitions::Definitions;
 use super::inventory::Inventory;
+use super::organizations::Organizations;
 use super::repetitions::{Repeated, Repetitions};
 use super::revocations::Evidence;
 use super::supplements::Supplements;
@@ -25,6 +26,7 @@ pub(super) struct Screen<'s> {
     /// Users, and the lines of the report.
     pub(super) users: Batches,
     pub(super) bindings: Batches,
+    pub(super) organizations: Organizations,
     pub(super) supplements: Supplements,
     pub(super) counts: Counts,
     pub(super) repetitions: Repetitions,
@@ -58,9 +60,9 @@ pub(super) type ScreenedClient = (Client, Option<Vec<RoleName>>);
 pub(super) struct Screened {
     pub(super) plan: Plan,
     pub(super) definitions: Batches,
-    /// Users, then their bindings.
+    /// Users, then their memberships in organizations and their bindings.
     pub(super) users: Batches,
-    /// Whether a binding or a client may name a user.
+    /// Whether a membership, a binding or a client may name a user.
     pub(super) names_users: bool,
     /// They come last, because their settings name groups and users.
     pub(super) clients: Vec<ScreenedClient>,
@@ -88,6 +90,7 @@ impl<'s> Screen<'s> {
             definitions: Definitions::default(),
             users: Batches::default(),
             bindings: Batches::default(),
+            organizations: Organizations::default(),
             supplements: Supplements::default(),
             counts: Counts::default(),
             keys: Batches::default(),
@@ -109,7 +112,13 @@ impl<'s> Screen<'s> {
             (Item::Problem(problem), _) => self.report(&problem),
             (Item::Client(_), Some(Only::Users))
             | (
-                Item::User(_) | Item::Skipped(_) | Item::Group(_) | Item::Binding(_) | Item::HashKey(_),
+                Item::User(_)
+                | Item::Skipped(_)
+                | Item::Group(_)
+                | Item::Binding(_)
+                | Item::HashKey(_)
+                | Item::Organization(_)
+                | Item::Membership(_),
                 Some(Only::Clients),
             ) => {}
             (Item::User(user), _) => self.take_user_with_supplements(&user)?,
@@ -117,6 +126,8 @@ impl<'s> Screen<'s> {
             (Item::Group(group), _) => self.take_group_with_supplements(&group)?,
             (Item::Role(role), _) => self.take_role(&role),
             (Item::Binding(binding), _) => self.take_binding(&binding),
+            (Item::Organization(organization), _) => self.take_organization(&organization)?,
+            (Item::Membership(membership), _) => self.take_membership(&membership),
             (Item::HashKey(key), _) => {
                 let sealed = self.app.seal_hash_key(self.account, &key.id, &key.key.0)?;
                 self.keys
@@ -140,12 +151,15 @@ impl<'s> Screen<'s> {
     pub(super) fn finish(mut self, summary: Summary) -> Result<Screened, Failure> {
         let source =
             Source { format: Label::parse(summary.format.name())?, name: self.new.source_name.clone() };
-        let names_users = source.is_own() && (self.bindings.record_count() > 0 || !self.clients.is_empty());
+        let names_users = self.organizations.members.record_count() > 0
+            || (source.is_own() && (self.bindings.record_count() > 0 || !self.clients.is_empty()));
         let mut notes = notes::of(&self, summary.notes)?;
         let evidence = self.review_inventory(&source, summary.format, &mut notes)?;
         let mut definitions = self.keys;
         definitions.append(self.supplements.into_batches());
         definitions.append(self.definitions.into_batches()?);
+        definitions.append(self.organizations.definitions);
+        self.users.append(self.organizations.members);
         self.users.append(self.bindings);
         let total = (definitions.record_count() + self.users.record_count() + self.clients.len()) as u64;
         let plan = Plan {

@@ -262,7 +262,7 @@ impl Screen<'_> {
         None
     }
 
-    fn attributes(&mut self, position: Position, login: &str, json: &str) -> Option<Attributes> {
+    pub(super) fn attributes(&mut self, position: Position, login: &str, json: &str) -> Option<Attributes> {
         let object = serde_json::from_str::<Map<String, Value>>(json).ok();
         let attributes = object.and_then(|object| Attributes::new(Value::Object(object).to_string()).ok());
         if attributes.is_none() {

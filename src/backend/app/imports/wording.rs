@@ -90,6 +90,8 @@ pub fn reason(reason: &Reason) -> String {
                 Part::Identity => format!("The identity at `{name}` is left out"),
                 Part::Factor => "An authenticator app is left out".to_owned(),
                 Part::Update => "The user is not updated".to_owned(),
+                Part::Organization => format!("The organization `{name}` is left out"),
+                Part::Domain => format!("The domain `{name}` is not verified"),
                 Part::Client => "The client is left out".to_owned(),
             };
             return format!("{what}: {}.", rejection.clone().reworded());

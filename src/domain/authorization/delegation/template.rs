@@ -15,6 +15,10 @@ pub enum Template {
     Auditor,
 }
 
+/// The permissions that the templates have got since their release, each with its feature level.
+const LATER: [(&str, u32); 2] =
+    [(permission::READ_RESOURCES, level::RESOURCES), (permission::READ_ORGANIZATIONS, level::ORGANIZATIONS)];
+
 impl Template {
     pub const ALL: [Self; 3] = [Self::Administrator, Self::HelpDesk, Self::Auditor];
 
@@ -49,6 +53,7 @@ impl Template {
                 permission::CHECK,
                 permission::READ_CLIENTS,
                 permission::READ_GROUPS,
+                permission::READ_ORGANIZATIONS,
                 permission::READ_RESOURCES,
                 permission::READ_ROLES,
                 permission::READ_SERVICES,
@@ -80,7 +85,7 @@ impl Template {
         feature_level: u32,
     ) -> Result<Vec<Action>, Rejection> {
         let is_known =
-            |text: &&&str| feature_level >= level::RESOURCES || **text != permission::READ_RESOURCES;
+            |text: &&&str| LATER.iter().all(|(later, since)| *text != later || feature_level >= *since);
         let description = Some(description.map_or_else(|| Label::parse(self.description()), Ok)?);
         let permissions: BTreeSet<Permission> = self
             .permissions()
@@ -114,15 +119,15 @@ mod tests {
     }
 
     #[test]
-    fn the_auditor_reads_resources_only_from_their_level_on() {
-        for (feature_level, expected) in [(level::RESOURCES - 1, false), (level::RESOURCES, true)] {
-            let name = RoleName::parse("auditor").unwrap();
-            let actions = Template::Auditor.copy_at_level(name, None, feature_level).unwrap();
-            let [Action::CreateRole(new)] = actions.as_slice() else { panic!("{actions:?}") };
-            assert_eq!(
-                new.permissions.iter().any(|one| one.as_str() == permission::READ_RESOURCES),
-                expected
-            );
+    fn the_auditor_gets_later_permissions_only_from_their_level_on() {
+        for (later, since) in LATER {
+            for feature_level in [since - 1, since] {
+                let name = RoleName::parse("auditor").unwrap();
+                let actions = Template::Auditor.copy_at_level(name, None, feature_level).unwrap();
+                let [Action::CreateRole(new)] = actions.as_slice() else { panic!("{actions:?}") };
+
+                assert_eq!(new.permissions.iter().any(|one| one.as_str() == later), feature_level == since);
+            }
         }
     }
 }

@@ -87,6 +87,7 @@ pub enum Audited<'a> {
     /// The attributes in the invitations that the command creates.
     NewInvitations,
     Operator(UserId),
+    Organization(GroupId),
     PasswordSource,
     Provider(&'a ProviderId),
     Provisioning(&'a ClientId),

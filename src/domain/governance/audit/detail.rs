@@ -98,6 +98,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
             binding::find(rows, account, key)?.map(|found| Facts::of_binding(found.validity))
         }
         Audited::Group(id) => read_group(rows, account, id)?,
+        Audited::Organization(id) => {
+            crate::organization::find(rows, account, id)?.map(|row| Facts::of_organization(&row.value))
+        }
         Audited::ServiceAccount(id) => {
             service::find(rows, account, id)?.map(|row| Facts::of_service(&row.value))
         }

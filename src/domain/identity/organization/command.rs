@@ -187,6 +187,9 @@ impl Rule for OrganizationCommand {
             Self::Change { organization, change: Change::Delete } => {
                 vec![Effect::creates_or_deletes(NamedObject::Group(*organization))]
             }
+            Self::Change { organization, change: Change::Update(_) } => {
+                vec![Effect::Changes(Audited::Organization(*organization))]
+            }
             Self::Change { change: Change::Invite { emails, .. }, .. } => {
                 emails.iter().map(Effect::SendsEmailTo).collect()
             }

@@ -166,6 +166,10 @@ pub struct Digests {
 }
 
 impl Record {
+    pub(super) const fn names_organization(&self) -> bool {
+        matches!(self.entry, Entry::Supplement(Supplement::Organization(_) | Supplement::Member(_)))
+    }
+
     pub(super) const fn names_entry(&self) -> bool {
         matches!(
             self.entry,

@@ -134,6 +134,8 @@ pub enum Part {
     Factor,
     Update,
     Client,
+    Organization,
+    Domain,
 }
 
 /// The most lines of a report about skipped users and clients, with each code about protection, and of other warnings.
@@ -179,6 +181,8 @@ impl Reason {
             Self::Rejected { part: Part::Attributes, .. } => "attributes_left_out",
             Self::Rejected { part: Part::Identity, .. } => "identity_left_out",
             Self::Rejected { part: Part::Factor, .. } => "factor_left_out",
+            Self::Rejected { part: Part::Organization, .. } => "organization_left_out",
+            Self::Rejected { part: Part::Domain, .. } => "domain_left_out",
             Self::Rejected {
                 part: Part::Client,
                 rejection: Rejection::IdTaken | Rejection::NameTaken,

@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::report::{Part, Reason};
 use super::step::{Step, recoverable};
-use super::{EntryProtection, marks};
+use super::{EntryProtection, ImportedMember, ImportedOrganization, marks};
 use crate::group::NewGroup;
 use crate::ldap::posix;
 use crate::openid::imported::ImportedClient;
@@ -29,6 +29,10 @@ pub enum Supplement {
     AwaitedEntry { user: String, entry: Option<Uuid> },
     /// Comes before such a user, whose record reports a namesake who is still active.
     EntryProtection(EntryProtection),
+    /// Since [`crate::level::ORGANIZATIONS`].
+    Organization(Box<ImportedOrganization>),
+    /// Follows its organization and its user.
+    Member(ImportedMember),
 }
 
 impl Step<'_> {
@@ -47,6 +51,8 @@ impl Step<'_> {
             Supplement::AwaitedPassword { user, awaited } => self.keep_waiting(user, awaited),
             Supplement::AwaitedEntry { user, entry } => self.await_entry(user, *entry),
             Supplement::EntryProtection(stated) => self.protect_synced_user(stated),
+            Supplement::Organization(organization) => self.create_organization(organization),
+            Supplement::Member(member) => self.add_member(member),
             Supplement::ClientWithDisabledService { id, client } => {
                 self.create_client_with_disabled_service(id, client)
             }

@@ -53,10 +53,14 @@ fn name_of(action: &Action) -> String {
     let shown = format!("{action:?}");
     let depth = match shown.split('(').next() {
         Some("Console") => 3,
+        Some("Organization") if shown.starts_with("Organization(Change") => {
+            let change = shown.split("change: ").nth(1).unwrap();
+            return format!("Organization {}", change.split(['(', ' ']).next().unwrap());
+        }
         Some(
             "Directory" | "LdapSource" | "Federation" | "Node" | "Lease" | "Group" | "OpenId" | "Trail"
             | "Factor" | "Mail" | "Link" | "Restore" | "Setup" | "Provisioning" | "EndDate" | "Offboarding"
-            | "Resource" | "AccessPolicy",
+            | "Resource" | "AccessPolicy" | "Organization",
         ) => 2,
         _ => 1,
     };

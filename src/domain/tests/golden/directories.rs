@@ -96,6 +96,6 @@ pub(super) fn leaver() -> Leaver {
     Leaver { directory: service(), is_suspended: true }
 }
 
-fn external(text: &str) -> ExternalName {
+pub(super) fn external(text: &str) -> ExternalName {
     ExternalName::parse("text", text).unwrap()
 }

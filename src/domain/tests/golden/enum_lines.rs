@@ -106,6 +106,7 @@ pub(super) fn lines() -> String {
     super::alerts::enum_lines(&mut text);
     super::access_requests::enum_lines(&mut text);
     super::access_reviews::enum_lines(&mut text);
+    super::organizations::enum_lines(&mut text);
     text
 }
 

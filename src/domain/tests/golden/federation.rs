@@ -146,7 +146,7 @@ pub(super) const KINDS: &[ProviderKind] =
 pub(super) const OAUTH_KINDS: [OAuthKind; 5] =
     [OAuthKind::Oidc, OAuthKind::Google, OAuthKind::Entra, OAuthKind::GitHub, OAuthKind::Apple];
 pub(super) const WANTED: [Wanted; 3] = [Wanted::Nothing, Wanted::Mfa, Wanted::OwnFactor];
-pub(super) const DENIALS: [Denial; 10] = [
+pub(super) const DENIALS: [Denial; 12] = [
     Denial::ProviderDisabled,
     Denial::NoEmail,
     Denial::DomainNotAllowed,
@@ -157,6 +157,8 @@ pub(super) const DENIALS: [Denial; 10] = [
     Denial::Expired,
     Denial::ProviderMfaNeeded,
     Denial::EndDatePassed,
+    Denial::NotMember,
+    Denial::OwnSignInNeeded,
 ];
 
 const FLAGS: [ProviderFlag; 2] = [ProviderFlag::Hidden(true), ProviderFlag::Routed(true)];

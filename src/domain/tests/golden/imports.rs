@@ -35,8 +35,17 @@ pub(super) fn lines(text: &mut String) {
     variants_of("ImportState", &[State::Running, State::Finished, stopped, State::Failed(word())], text);
     variants_of("ImportStop", &[Stop::Requested, Stop::NoProgress, Stop::Restored], text);
     variants_of("ImportReason", &reasons(), text);
-    let parts =
-        [Part::Role, Part::Group, Part::Attributes, Part::Identity, Part::Factor, Part::Update, Part::Client];
+    let parts = [
+        Part::Role,
+        Part::Group,
+        Part::Attributes,
+        Part::Identity,
+        Part::Factor,
+        Part::Update,
+        Part::Client,
+        Part::Organization,
+        Part::Domain,
+    ];
     variants_of("ImportPart", &parts, text);
     revocation_lines(text);
 }
@@ -282,6 +291,8 @@ fn supplements() -> Vec<Supplement> {
             has_mfa: true,
             is_disabled: false,
         }),
+        Supplement::Organization(Box::new(super::organizations::imported())),
+        Supplement::Member(super::organizations::imported_member()),
     ]
 }
 

@@ -152,6 +152,7 @@ pub(super) fn contents() -> Vec<Content> {
         Content::PasswordDemanded,
         Content::ConfirmSupport,
         Content::FirstPassword,
+        Content::OrganizationInvitation(super::samples::group()),
     ]
 }
 

@@ -27,6 +27,9 @@ pub(super) fn purges() -> Vec<Purge> {
         Purge::ImportReport(ImportId::new(ID)),
         Purge::Links(super::provisioning::id()),
         Purge::MigratedPasswords(ProviderUid::new(ID)),
+        Purge::Organization(group()),
+        Purge::OrganizationSessions(group()),
+        Purge::MemberBindings(UserId::new(ID), group()),
     ]
 }
 

@@ -61,6 +61,10 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::AlreadyMember,
         Rejection::AlreadyDecided,
         Rejection::DirectoryStale,
+        Rejection::OrganizationSlugTaken,
+        Rejection::DomainTaken,
+        Rejection::DomainNotVerified,
+        Rejection::OrganizationLockOut("text".to_owned()),
     ]
 }
 
@@ -98,6 +102,9 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::AccessRequest,
         Noun::AccessReview,
         Noun::ReviewItem,
+        Noun::Organization,
+        Noun::Member,
+        Noun::Domain,
     ]
 }
 

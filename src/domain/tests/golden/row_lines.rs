@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use super::{
     access, configuration, console, credentials, directories, end_dates, factors, federation, guards, hex,
-    imports, ldap, ldap_sources, mails, migration, offboarding, openid, provisioning, purges, resources,
-    saml, samples, samples as sample, setup, sms, status_lists, stored, webhooks, workloads,
+    imports, ldap, ldap_sources, mails, migration, offboarding, openid, organizations, provisioning, purges,
+    resources, saml, samples, samples as sample, setup, sms, status_lists, stored, webhooks, workloads,
 };
 use crate::account::AccountState;
 use crate::audit::{Chain, Trail};
@@ -310,6 +310,30 @@ pub(super) fn lines(text: &mut String) {
         TRUSTED_AUTHORS(b"id") = super::access_reviews::trusted_authors();
         KEY_AUTHORS(b"path") = guards::machine_authors();
         SELF_DECIDED_REQUEST(b"id") = ();
+        ORGANIZATION(b"id") = organizations::organization();
+        ORGANIZATION_SLUG(b"slug") = sample::group();
+        RETIRED_SLUG(b"slug") = ();
+        ORGANIZATION_COUNT(&[]) = 300;
+        GROUP_OWNER(b"id") = sample::group();
+        ORGANIZATION_ROLES(&[]) = vec![sample::role()];
+        ORGANIZATION_ADMIN(&[7; 32]) = ();
+        ORGANIZATION_LEAVER(&[7; 32]) = crate::organization::leaving::Leaver { is_by_scim: true };
+        ORGANIZATION_USER(&[7; 32]) = ();
+        FOUNDED(&[7; 32]) = ();
+        ORGANIZATION_GROUP(&[7; 32]) = organizations::scim_group();
+        ORGANIZATION_INVITATION(b"path") = organizations::invitation();
+        INVITING_ORGANIZATION(b"id") = sample::group();
+        ORGANIZATION_USAGE(b"e") = crate::organization::quota::Usage { since: sample::at(), count: 300 };
+        ORGANIZATION_DOMAIN(b"path") = organizations::domain();
+        VERIFIED_DOMAIN(b"name") = sample::group();
+        PROVIDER_ROLES(b"id") = organizations::role_mapping();
+        ORGANIZATION_DIRECTORY(&[7; 32]) = organizations::directory();
+        ORGANIZATION_KEY(b"hash") = (sample::group(), sample::service());
+        SCIM_USER(&[7; 32]) = organizations::scim_user();
+        SCIM_USER_INDEX(b"path") = ();
+        CLIENT_ORGANIZATIONS(b"id") = organizations::CLIENT_SETTINGS;
+        SESSION_ORGANIZATION(b"id") = sample::group();
+        TARGET_ORGANIZATIONS(b"key") = organizations::target();
         WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);

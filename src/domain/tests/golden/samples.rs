@@ -263,6 +263,7 @@ fn later_actions() -> Vec<Action> {
         Action::Alert(super::alerts::DISMISS),
         Action::AccessRequest(super::access_requests::commands().remove(0)),
         Action::AccessReview(super::access_reviews::commands().remove(0)),
+        Action::Organization(super::organizations::commands().remove(0)),
     ]
 }
 

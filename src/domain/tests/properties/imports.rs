@@ -31,6 +31,19 @@ use crate::{
 
 pub(super) const IMPORTED: UserId = UserId::new(Uuid::from_u128(0x1_0000));
 
+pub(super) fn plan(mode: Mode) -> Plan {
+    Plan {
+        source: Source { format: Label::parse("csv").unwrap(), name: None },
+        is_dry_run: false,
+        mode,
+        files: Vec::new(),
+        total: 0,
+        hashes: Vec::new(),
+        notes: Vec::new(),
+        expected: Lifetime(0),
+    }
+}
+
 impl World {
     fn start_import(&mut self, number: usize) -> ImportId {
         self.start_import_by((account(0), 0), number, Mode::default())
@@ -38,16 +51,7 @@ impl World {
 
     fn start_import_by(&mut self, (account, author): (AccountId, u8), number: usize, mode: Mode) -> ImportId {
         let import = ImportId::new(Uuid::from_u128(number as u128));
-        let plan = Plan {
-            source: Source { format: Label::parse("csv").unwrap(), name: None },
-            is_dry_run: false,
-            mode,
-            files: Vec::new(),
-            total: 0,
-            hashes: Vec::new(),
-            notes: Vec::new(),
-            expected: Lifetime(0),
-        };
+        let plan = plan(mode);
         let by = Actor::SignedIn { principal: Principal::User(user(author)), session: session(author) };
         self.at = self.at.plus(Lifetime(1));
         self.must(account, &by, Action::Import(ImportCommand::Start { import, plan: Box::new(plan) }));

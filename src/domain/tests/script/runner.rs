@@ -493,6 +493,10 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::Restoring
         | Rejection::ExpiryPending
         | Rejection::DirectoryStale
+        | Rejection::OrganizationSlugTaken
+        | Rejection::DomainTaken
+        | Rejection::DomainNotVerified
+        | Rejection::OrganizationLockOut(_)
         | Rejection::ResourceCycle
         | Rejection::ResourceHasChildren
         | Rejection::TooManyAncestors

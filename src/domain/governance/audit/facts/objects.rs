@@ -11,6 +11,7 @@ use crate::federation::ProviderId;
 use crate::group::Group;
 use crate::mail::text::MailText;
 use crate::openid::Base;
+use crate::organization::Organization;
 use crate::role::Role;
 use crate::service::{Client, ServiceAccount};
 use crate::sign_up::SignUp;
@@ -58,6 +59,25 @@ impl Facts {
     pub(in crate::governance::audit) fn of_group(group: &Group) -> Self {
         let Group { id: _, created_at: _, updated_at: _, name, description } = group;
         Self::default().with("name", name).with_optional("description", description.as_ref())
+    }
+
+    pub(in crate::governance::audit) fn of_organization(organization: &Organization) -> Self {
+        let Organization {
+            id: _,
+            slug: _,
+            created_at: _,
+            updated_at: _,
+            name,
+            require,
+            requires_sso,
+            attributes,
+            max_members,
+        } = organization;
+        Self::of_attributes(attributes)
+            .with("name", name)
+            .with("require", require.name())
+            .with_flag("require_sso", *requires_sso)
+            .with_optional("max_members", *max_members)
     }
 
     pub(in crate::governance::audit) fn of_requests(settings: &RequestSettings) -> Self {

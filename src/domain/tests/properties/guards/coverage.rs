@@ -13,7 +13,15 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 13] = [
+const REASONS: [(&str, &[&str]); 15] = [
+    (
+        "It needs customers with domains, providers and SCIM clients. `organizations` has its histories.",
+        &["Organization"],
+    ),
+    (
+        "It runs `RequestDevice` or `DecideDevice`, and stores an organization that no guard reads.",
+        &["OpenId RequestDeviceFor", "OpenId AllowDeviceIn"],
+    ),
     (
         "It requires a user who has never had a way in, and every seat has had one. `mails` tests it.",
         &["Link SetFirstPasskey"],

@@ -1,0 +1,342 @@
+//! What must happen in the same world, which a property about what must not happen cannot show.
+
+use super::world::{
+    ACME, ANN, CONSULTANT, GLOBEX, GUS, STAFF, STRANGER, World, account, client, describe_user, email, grant,
+    id_of, label, role, session_of, user_of,
+};
+use super::{backup, restore, team};
+use crate::directory::{GroupChanges, Provision};
+use crate::end_date::EndDateCommand;
+use crate::federation::Denial;
+use crate::openid::assurance::Assurance;
+use crate::organization::domains::{self, DomainCheck, DomainProof, SUSPENDED_AFTER};
+use crate::organization::{
+    self, Change, MAX_FOUNDED, NewOrganization, OrganizationChanges, OrganizationCommand, invitations,
+    members,
+};
+use crate::role::RoleChanges;
+use crate::rows::{split_key_of, tables};
+use crate::slug::Slug;
+use crate::tests::growth::count_rows;
+use crate::{Action, Actor, GroupId, Lifetime, Permission, Principal, Rejection, UserId, purge};
+
+fn invite(address: &str) -> Change {
+    Change::Invite { emails: vec![email(address)], grant: grant(&["viewer"], false), language: None }
+}
+
+fn create_by_scim(world: &mut World, address: &str) -> UserId {
+    let user = UserId::new(world.new_id());
+    world.provision(ACME, Provision::CreateUser { user, state: describe_user(address, None) }).unwrap();
+    user
+}
+
+#[test]
+fn each_way_of_leaving_ends_that_access_at_once_and_no_other() {
+    type Leave = fn(&mut World, UserId);
+    let ways: [(&str, Leave); 4] = [
+        ("removed", |world, user| drop(world.run(Change::RemoveMember { user }.to(ACME.id())).unwrap())),
+        ("SCIM", |world, user| drop(world.provision(ACME, Provision::DeleteUser { user }).unwrap())),
+        ("deleted", |world, _| drop(world.run(Change::Delete.to(ACME.id())).unwrap())),
+        ("end date", |world, user| {
+            let (member, expires_at) = (Principal::User(user), Some(world.now.plus(Lifetime::from_secs(1))));
+            world
+                .run(Action::EndDate(EndDateCommand::AddMember { group: ACME.id(), member, expires_at }))
+                .unwrap();
+            world.now = world.now.plus(Lifetime::from_secs(2));
+            world.run(Action::EndDate(EndDateCommand::Expire { principals: vec![member] })).unwrap();
+        }),
+    ];
+
+    for (way, leave) in ways {
+        purge::lower_limits(1);
+        let mut world = World::new();
+        let user = id_of(CONSULTANT);
+        world.bind(user, ACME.document());
+        let browser = world.sign_in(CONSULTANT).unwrap();
+        let sessions = [ACME, GLOBEX].map(|one| world.open_application(&browser, Some(one)).unwrap());
+        assert!(world.may_edit(user, &ACME.document()));
+
+        leave(&mut world, user);
+
+        for _ in 0..2 {
+            assert_eq!(sessions.map(|id| world.is_live(id)), [false, true], "{way}");
+            assert_eq!(
+                [ACME, GLOBEX].map(|one| world.may_edit(user, &one.document())),
+                [false, true],
+                "{way}"
+            );
+            assert!(world.is_live(session_of(&browser)), "{way}");
+            world.finish_jobs();
+        }
+    }
+}
+
+#[test]
+fn a_removed_administrator_cannot_let_herself_back_in() {
+    let mut world = World::new();
+    world.run(Change::SetMember { user: id_of(CONSULTANT), grant: grant(&[], true) }.to(ACME.id())).unwrap();
+    world.connect(ACME, ANN).unwrap();
+    let ann = world.sign_in(ANN).unwrap();
+    world.execute(&ann, invite(STRANGER).to(ACME.id())).unwrap();
+
+    world.run(Change::RemoveMember { user: id_of(ANN) }.to(ACME.id())).unwrap();
+
+    let rejoin = Change::SetMember { user: id_of(ANN), grant: grant(&[], true) };
+    let state = describe_user("new@acme.example", None);
+    let by_scim = Provision::CreateUser { user: UserId::new(world.new_id()), state };
+    assert!(matches!(world.execute(&ann, rejoin.to(ACME.id())), Err(Rejection::NotFound(_))));
+    assert_eq!(invitations::list(&world.rows, account(), ACME.id(), world.now), Ok(Vec::new()));
+    assert_eq!(world.provision(ACME, by_scim), Err(Rejection::Unauthenticated));
+    assert_eq!(world.sign_in_at(ACME, ANN, ANN), Err(Denial::NotMember.into()));
+}
+
+#[test]
+fn the_last_administrator_stays() {
+    let mut world = World::new();
+    let (ann, user) = (world.sign_in(ANN).unwrap(), id_of(ANN));
+
+    for change in [Change::RemoveMember { user }, Change::SetMember { user, grant: grant(&[], false) }] {
+        assert!(matches!(world.execute(&ann, change.to(ACME.id())), Err(Rejection::OrganizationLockOut(_))));
+    }
+}
+
+#[test]
+fn two_customers_invite_one_person_and_only_she_accepts() {
+    let mut world = World::new();
+    let (stranger, staff) = (world.sign_in(STRANGER).unwrap(), world.sign_in(STAFF).unwrap());
+    for (customer, administrator) in [(ACME, ANN), (GLOBEX, GUS)] {
+        let browser = world.sign_in(administrator).unwrap();
+        world.execute(&browser, invite(STRANGER).to(customer.id())).unwrap();
+    }
+
+    for organization in [ACME.id(), GLOBEX.id()] {
+        let invitation = invitations::list(&world.rows, account(), organization, world.now).unwrap()[0].id;
+        let accept = Action::Organization(OrganizationCommand::AcceptInvitation { organization, invitation });
+
+        assert!(world.execute(&staff, accept.clone()).is_err());
+        world.execute(&stranger, accept.clone()).unwrap();
+
+        assert_eq!(world.execute(&stranger, accept), Err(Rejection::LinkExpired));
+        let roles = members::roles_of(&world.rows, account(), organization, id_of(STRANGER), world.now);
+        assert_eq!(roles, Ok([role("viewer")].into()));
+    }
+}
+
+#[test]
+fn a_provider_creates_members_and_links_an_existing_user_only_after_her_own_sign_in() {
+    let mut world = World::new();
+
+    let new = world.sign_in_at(ACME, "1", "new@acme.example").unwrap();
+    assert!(world.may_edit(user_of(&new), &ACME.document()));
+    assert_eq!(world.sign_in_at(ACME, "2", GUS), Err(Denial::DomainNotAllowed.into()));
+    assert_eq!(world.sign_in_at(ACME, CONSULTANT, CONSULTANT), Err(Denial::ConfirmationNeeded.into()));
+
+    world.connect(ACME, CONSULTANT).unwrap();
+    let browser = world.sign_in_at(ACME, CONSULTANT, CONSULTANT).unwrap();
+    let opens = [Some(ACME), Some(GLOBEX), None].map(|to| world.open_application(&browser, to).is_ok());
+    assert_eq!(opens, [true, false, false]);
+
+    world.run(Change::RemoveDomain { domain: ACME.domain() }.to(ACME.id())).unwrap();
+    assert_eq!(world.sign_in_at(ACME, CONSULTANT, CONSULTANT), Err(Denial::DomainNotAllowed.into()));
+}
+
+#[test]
+fn stricter_settings_end_weaker_sessions_of_that_organization_for_good() {
+    let stricter = [
+        OrganizationChanges { requires_sso: Some(true), ..Default::default() },
+        OrganizationChanges { require: Some(Assurance::TwoFactors), ..Default::default() },
+    ];
+    let relaxed = OrganizationChanges {
+        requires_sso: Some(false),
+        require: Some(Assurance::Password),
+        ..Default::default()
+    };
+
+    for changes in stricter {
+        let mut world = World::new();
+        world.connect(ACME, CONSULTANT).unwrap();
+        let by_password = world.sign_in(CONSULTANT).unwrap();
+        let by_sso = world.sign_in_at(ACME, CONSULTANT, CONSULTANT).unwrap();
+        let sessions = [(&by_password, ACME), (&by_password, GLOBEX), (&by_sso, ACME)]
+            .map(|(browser, to)| world.open_application(browser, Some(to)).unwrap());
+
+        world.run(Change::Update(changes).to(ACME.id())).unwrap();
+        assert_eq!(sessions.map(|id| world.is_live(id)), [false, true, true]);
+
+        world.finish_jobs();
+        world.run(Change::Update(relaxed.clone()).to(ACME.id())).unwrap();
+        assert_eq!(sessions.map(|id| world.is_live(id)), [false, true, true]);
+    }
+}
+
+#[test]
+fn requiring_sso_takes_a_session_from_the_provider() {
+    let mut world = World::new();
+    world.connect(ACME, ANN).unwrap();
+    let require = Change::Update(OrganizationChanges { requires_sso: Some(true), ..Default::default() });
+    let (by_password, by_sso) = (world.sign_in(ANN).unwrap(), world.sign_in_at(ACME, ANN, ANN).unwrap());
+
+    assert!(world.execute(&by_password, require.clone().to(ACME.id())).is_err());
+    world.execute(&by_sso, require.to(ACME.id())).unwrap();
+
+    let delete = Change::DeleteProvider { provider: ACME.provider() }.to(ACME.id());
+    assert!(matches!(world.execute(&by_sso, delete), Err(Rejection::OrganizationLockOut(_))));
+}
+
+#[test]
+fn a_domain_has_one_owner_until_its_record_stays_missing() {
+    let mut world = World::new();
+    let (domain, token) = (ACME.domain(), label("token"));
+    let claim = Change::AddDomain { domain: domain.clone(), token: token.clone() };
+    let verify =
+        Change::VerifyDomain { domain: domain.clone(), proof: DomainProof::Dns { token: token.clone() } };
+    let checks = vec![DomainCheck { domain: domain.clone(), token, is_found: false }];
+    let miss = Action::Organization(OrganizationCommand::RecordDomainChecks { checks });
+
+    world.run(claim.to(GLOBEX.id())).unwrap();
+    for _ in 0..2 {
+        world.run(miss.clone()).unwrap();
+        assert_eq!(world.run(verify.clone().to(GLOBEX.id())), Err(Rejection::DomainTaken));
+    }
+
+    world.now = world.now.plus(SUSPENDED_AFTER);
+    world.run(miss).unwrap();
+    assert_eq!(world.sign_in_at(ACME, "1", "new@acme.example"), Err(Denial::DomainNotAllowed.into()));
+    world.run(verify.to(GLOBEX.id())).unwrap();
+    assert_eq!(domains::owner_of(&world.rows, account(), domain.as_str()), Ok(Some(GLOBEX.id())));
+}
+
+#[test]
+fn scim_groups_give_roles_while_the_member_is_active() {
+    let mut world = World::new();
+    let user = create_by_scim(&mut world, "new@acme.example");
+    let changes = GroupChanges { name: Some(label("Team")), add: vec![user], ..Default::default() };
+    world.provision(ACME, Provision::CreateGroup { group: team(), changes }).unwrap();
+    world.run(Change::SetGroupRoles { group: team(), roles: vec![role("editor")] }.to(ACME.id())).unwrap();
+
+    for is_active in [true, false, true] {
+        let state = describe_user("new@acme.example", Some(is_active));
+        world.provision(ACME, Provision::UpdateUser { user, state }).unwrap();
+        world.finish_jobs();
+
+        assert_eq!(
+            (world.is_member(ACME, user), world.may_edit(user, &ACME.document())),
+            (is_active, is_active)
+        );
+    }
+}
+
+#[test]
+fn a_restore_brings_back_members_but_not_the_leavers_of_scim() {
+    let mut world = World::new();
+    let leaver = create_by_scim(&mut world, "new@acme.example");
+    world.bind(leaver, ACME.document());
+    let saved = backup(&world.rows, account());
+    world.provision(ACME, Provision::DeleteUser { user: leaver }).unwrap();
+    world.run(Change::RemoveMember { user: id_of(CONSULTANT) }.to(ACME.id())).unwrap();
+    world.run(Change::RemoveDomain { domain: GLOBEX.domain() }.to(GLOBEX.id())).unwrap();
+
+    restore(&mut world.rows, world.now, account(), &saved).unwrap();
+    world.finish_jobs();
+
+    assert!(world.is_member(ACME, id_of(CONSULTANT)) && world.may_edit(id_of(CONSULTANT), &ACME.document()));
+    assert!(!world.is_member(ACME, leaver) && !world.may_edit(leaver, &ACME.document()));
+    assert_eq!(domains::list(&world.rows, account(), GLOBEX.id()), Ok(Vec::new()));
+}
+
+#[test]
+fn an_import_adds_a_member_once() {
+    let mut world = World::new();
+    world.import_member(ACME, "new@other.example");
+    let user = world.find_user("new@other.example").unwrap();
+    assert!(world.is_member(ACME, user));
+
+    world.run(Change::RemoveMember { user }.to(ACME.id())).unwrap();
+    world.import_member(ACME, "new@other.example");
+
+    assert!(!world.is_member(ACME, user));
+}
+
+#[test]
+fn a_deleted_organization_leaves_its_users_and_keeps_its_slug() {
+    purge::lower_limits(2);
+    let mut world = World::new();
+    let users: Vec<_> = (0..5).map(|n| create_by_scim(&mut world, &format!("{n}@acme.example"))).collect();
+    let changes = GroupChanges { name: Some(label("Team")), add: users, ..Default::default() };
+    world.provision(ACME, Provision::CreateGroup { group: team(), changes }).unwrap();
+
+    world.run(Change::Delete.to(ACME.id())).unwrap();
+    world.finish_jobs();
+
+    let id = ACME.id();
+    let has_id = |key: &[u8]| key.windows(16).any(|bytes| bytes == id.uuid().as_bytes());
+    let keys = world.rows.rows.keys().filter_map(|key| split_key_of(account(), key));
+    let left: Vec<_> = keys.filter(|(_, rest)| has_id(rest)).map(|(tag, _)| tables::name_of(tag)).collect();
+    assert!(
+        left.iter().all(|name| ["GROUP_OWNER", "TOMBSTONE", "PROVIDER_STATE"].contains(name)),
+        "{left:?}"
+    );
+    assert!(world.find_user("0@acme.example").is_some());
+
+    let new =
+        NewOrganization::named(GroupId::new(world.new_id()), Slug::parse("acme").unwrap(), label("Acme"));
+    let create = Action::Organization(OrganizationCommand::Create(new));
+    assert_eq!(world.run(create), Err(Rejection::OrganizationSlugTaken));
+}
+
+#[test]
+fn a_user_founds_a_limited_number_of_organizations() {
+    let mut world = World::new();
+    let browser = world.sign_in(STRANGER).unwrap();
+
+    for number in 0..=MAX_FOUNDED {
+        let (id, slug) = (GroupId::new(world.new_id()), Slug::parse(&format!("firm-{number}")).unwrap());
+        let sign_up = OrganizationCommand::SignUp { id, slug, name: label("Firm"), client: client() };
+        let result = world.execute(&browser, Action::Organization(sign_up));
+
+        assert_eq!(result.is_ok(), number < MAX_FOUNDED, "{result:?}");
+        assert_eq!(members::is_administrator(&world.rows, account(), id, id_of(STRANGER)), result.is_ok());
+    }
+}
+
+#[test]
+fn a_role_on_offer_never_administers_the_account() {
+    let mut world = World::new();
+    let add = [Permission::parse("iam:users:read").unwrap()].into();
+    let changes = RoleChanges { description: None, add, remove: [].into() };
+    let offer = OrganizationCommand::SetOfferedRoles { roles: vec![role("staff")] };
+
+    assert!(world.run(Action::UpdateRole { role: role("editor"), changes }).is_err());
+    assert!(world.run(Action::Organization(offer)).is_err());
+    assert_eq!(organization::offered_roles(&world.rows, account()), Ok(vec![role("editor"), role("viewer")]));
+}
+
+#[test]
+fn no_command_grows_with_the_other_organizations() {
+    let count_with = |others: usize| {
+        let mut world = World::new();
+        for number in 0..others {
+            world.add_customer(number);
+        }
+        let ann = world.sign_in(ANN).unwrap();
+        let new = NewOrganization::named(team(), Slug::parse("initech").unwrap(), label("Initech"));
+        let actions = [
+            (Actor::System, Action::Organization(OrganizationCommand::Create(new))),
+            (ann.clone(), invite(STRANGER).to(ACME.id())),
+            (ann.clone(), Change::DeleteProvider { provider: ACME.provider() }.to(ACME.id())),
+            (ann, Change::RemoveMember { user: id_of(CONSULTANT) }.to(ACME.id())),
+            (Actor::System, Change::Delete.to(ACME.id())),
+            (Actor::Anonymous, world.callback(ACME, "1", "new@acme.example")),
+        ];
+
+        actions.map(|(by, action)| {
+            let mut rows = world.rows.clone();
+            rows.revision += 1;
+            let revision = rows.revision;
+            let (result, count) = count_rows(&mut rows, world.now, revision, &World::command(&by, action));
+            result.map(|_| count).unwrap()
+        })
+    };
+
+    assert_eq!(count_with(20), count_with(60));
+}
