@@ -3,6 +3,7 @@
 mod clients;
 mod errors;
 mod leavers;
+mod organizations;
 mod ownership;
 mod search;
 mod versions;

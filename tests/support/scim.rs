@@ -22,12 +22,11 @@ impl Directory {
     /// `settings` is the body for `POST …/directories`.
     pub async fn create(client: &Client, account: &Account, settings: Value) -> Self {
         let made = account.send(client, 0, "POST", "/directories", settings).await.is(201);
-        Self {
-            client: client.clone(),
-            id: made.text("id"),
-            key: made.text("api_key"),
-            asked: AtomicUsize::new(1),
-        }
+        Self::new(client, made.text("id"), made.text("api_key"))
+    }
+
+    pub fn new(client: &Client, id: String, key: String) -> Self {
+        Self { client: client.clone(), id, key, asked: AtomicUsize::new(1) }
     }
 
     /// A request to the next node.
