@@ -1,0 +1,101 @@
+"""Sign-ins, tokens and lists of a node with many organizations, against a node with few."""
+
+import json
+import os
+import secrets
+from contextlib import ExitStack
+from functools import partial
+from typing import Any
+from urllib.parse import urlencode
+
+import fill
+import seed
+from bindings import Side
+from figures import settle
+from load import ROUNDS, SPAN, Ask, Saw, bearer, ratio, rounds, wrk
+from openid import CONNECTIONS, FORM, Provider, is_es256
+from processes import rss_mb
+from table import Table
+
+from cluster import ADMIN, CHEAP, Cluster
+
+MANY = int(os.environ.get("ORGANIZATIONS", "100000"))
+# Enough to fill the first page of a list.
+FEW = 200
+# One organization in ten has a domain and a provider.
+WITH_PROVIDER = 10
+
+
+class Product(Side):
+    """An account whose user `dev` is signed in to an application for the organization `acme`."""
+
+    def __init__(self, cluster: Any) -> None:
+        super().__init__(cluster)
+        self.write(201, "POST", "/organizations", {"slug": "acme", "name": "Acme"})
+        self.write(200, "PUT", "/organizations/acme/members/dev", {})
+
+    def add_organizations(self, count: int) -> float:
+        """Returns the bytes of memory that each has taken."""
+
+        def create(connection: fill.Connection, number: int) -> None:
+            self.post(connection, "", {"slug": f"firm-{number}", "name": f"Firm {number}"})
+
+        return self.fill("organizations", count, create)
+
+    def add_providers(self, count: int) -> float:
+        """The same for a verified domain with a provider."""
+
+        def create(connection: fill.Connection, number: int) -> None:
+            domain = f"firm-{number}.example"
+            client = {"client_id": "conclave", "client_secret": secrets.token_hex(16)}
+            provider = {"id": "sso", "kind": "oidc", "name": "SSO", "issuer": f"https://sso.{domain}", **client}
+            self.post(connection, f"/firm-{number}/domains", {"domain": domain})
+            self.post(connection, f"/firm-{number}/domains/{domain}/verify", {"skip_dns": True})
+            self.post(connection, f"/firm-{number}/identity-providers", provider)
+
+        return self.fill("providers", count, create)
+
+    def fill(self, what: str, count: int, create: Any) -> float:
+        before = rss_mb(self.leader.pid)
+        fill.repeat(self.leader.url, what, count, create)
+        settle([self.leader.pid], 30)
+        return float(2**20 * (rss_mb(self.leader.pid) - before) / count)
+
+    def post(self, connection: fill.Connection, path: str, body: object) -> None:
+        connection.post(f"{self.account.base}/organizations{path}", json.dumps(body), self.account.root)
+
+    def build_requests(self) -> dict[str, Ask]:
+        provider = Provider(self.leader.url, self.account, f"/oidc/{self.account.id}")
+        provider.sign_in()
+        client = provider.client(organizations="required")
+        tokens = provider.tokens(client)
+        introspection = urlencode(client | {"token": tokens["access_token"]})
+        credentials = json.dumps({"login": "dev", "password": seed.PASSWORD})
+        json_type = {"content-type": "application/json"}
+
+        return {
+            "sign-in form": Ask("GET", provider.form(client), lambda text: b'name="password"' in text),
+            "password": Ask("POST", f"{self.account.base}/sign-in", lambda body: body["access_token"], json_type, credentials),
+            "refresh": provider.granting(client, is_es256, grant_type="refresh_token", refresh_token=tokens["refresh_token"]),
+            "introspection": Ask("POST", f"{provider.path}/introspect", lambda body: body["org_id"], FORM, introspection),
+            "first page of the list": Ask("GET", f"{self.account.base}/organizations", lambda body: body["next"], bearer(self.account.root)),
+        }
+
+    def measure(self, request: Ask) -> Saw:
+        return wrk(self.leader.url, request, CONNECTIONS, SPAN / 2, [self.leader.pid])
+
+
+def organizations(bench: Any) -> None:
+    table = Table("organizations", f"{MANY} organizations with {MANY // WITH_PROVIDER} providers, against {FEW}; one node each")
+    with ExitStack() as stack:
+        few, many = (Product(stack.enter_context(Cluster(bench, bench.port + offset, 1, **ADMIN, **CHEAP))) for offset in (0, 10))
+        few.add_organizations(FEW)
+        table.add("memory of an organization", ratio=many.add_organizations(MANY), unit="bytes")
+        table.add("memory of a domain with a provider", ratio=many.add_providers(MANY // WITH_PROVIDER), unit="bytes")
+
+        of_few, of_many = few.build_requests(), many.build_requests()
+        for name in of_few:
+            seen = rounds({"few": partial(few.measure, of_few[name]), "many": partial(many.measure, of_many[name])}, 2 * ROUNDS)
+            table.add(f"{name}: few", seen["few"])
+            table.add(f"{name}: many", seen["many"], ratio(seen["many"], seen["few"]), at_least=0.9)
+    table.finish()
