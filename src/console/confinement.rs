@@ -54,9 +54,11 @@ pub(super) fn check(call: &Call, signed: &SignedIn) -> Result<(), Problem> {
         return Ok(());
     }
 
-    // Links that ask for a factor lead here. The hosted page decides whether this session may add one.
+    // The steps that add a factor begin and end there. For this session, the list has their buttons.
     if call.route == "GET /me/{account}/security" {
-        return Err(ask_for_sign_in(call, format!("{}/factors", issuer.endpoints), WHY, false));
+        let query =
+            Some(call.query_text()).filter(|text| !text.is_empty()).map_or_default(|text| format!("?{text}"));
+        return Err(ask_for_sign_in(call, format!("/me/{account}/organizations{query}"), WHY, false));
     }
 
     let denial = Denial {

@@ -6,11 +6,12 @@ use warp::http::StatusCode;
 
 use super::Me;
 use super::frame::{Frame, Tab};
+use super::security::Protection;
 use crate::api::Answer;
 use crate::api::openid::texts::fill;
 use crate::api::openid::with_query;
 use crate::confinement;
-use crate::domain::organization::members;
+use crate::domain::organization::{Organization, members};
 use crate::domain::{GroupId, Rejection};
 use crate::listed::PAGE;
 use crate::organizations::{Html, Membership, way_back};
@@ -23,9 +24,18 @@ struct ListPage {
     organizations: Vec<Membership>,
     /// The organization after which the next page starts.
     next: Option<GroupId>,
-    /// Why the session shows nothing else, and the URL of another sign-in.
-    confinement: Option<(String, String)>,
+    confinement: Option<Confinement>,
     way_back: Option<(String, String)>,
+}
+
+/// What replaces the other tabs for a session from an organization's provider.
+struct Confinement {
+    reason: String,
+    /// The URL of another sign-in.
+    sign_in: String,
+    protection: Protection,
+    /// Whether MFA is on. Unlike the summary of `protection`, it does not say whether the user has a password.
+    factors: &'static str,
 }
 
 #[derive(Template)]
@@ -43,6 +53,21 @@ struct Cursor {
     after: Option<GroupId>,
 }
 
+impl Confinement {
+    fn new(me: &Me<'_>, own: &Organization) -> Result<Self, Rejection> {
+        let url = format!("{}/sign-in", me.page.issuer.endpoints);
+        let sign_in = with_query(&url, &[("page", "console"), ("to", &me.url(Tab::Organizations))]);
+        let protection = Protection::new(me)?;
+
+        Ok(Self {
+            reason: fill(me.t.confined_session, &[("app", own.name.as_str())]),
+            sign_in: confinement::without_sso(&sign_in),
+            factors: me.t.describe_factors(protection.is_on, false),
+            protection,
+        })
+    }
+}
+
 pub(super) async fn list(me: &Me<'_>) -> Answer {
     let page = me.page;
     let Cursor { after } = page.call.query()?;
@@ -55,12 +80,7 @@ pub(super) async fn list(me: &Me<'_>) -> Answer {
     let organizations: Vec<_> =
         shown.map(|one| Membership::new(page, one, me.user.id)).collect::<Result<_, _>>()?;
 
-    let confinement = confined_to.and(all.first()).map(|own| {
-        let url = format!("{}/sign-in", page.issuer.endpoints);
-        let sign_in = with_query(&url, &[("page", "console"), ("to", &me.url(Tab::Organizations))]);
-        (fill(me.t.confined_session, &[("app", own.name.as_str())]), confinement::without_sso(&sign_in))
-    });
-
+    let confinement = confined_to.and(all.first()).map(|own| Confinement::new(me, own)).transpose()?;
     let application = way_back::find(page).await?;
     let mut response = page.show(&ListPage {
         frame: Frame::new(me, Tab::Organizations)?,

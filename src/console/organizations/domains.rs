@@ -12,7 +12,6 @@ use crate::app::Failure;
 use crate::domain::authority::permission;
 use crate::domain::organization::Change;
 use crate::domain::organization::domains::{self, Domain, DomainProof, DomainState};
-use crate::forms::Errors;
 use crate::http::problem::Problem;
 
 #[derive(Template)]
@@ -23,7 +22,7 @@ struct DomainsPage<'p> {
     may_skip_dns: bool,
     /// The input of the form for a new domain.
     typed: String,
-    errors: Errors,
+    error: Option<String>,
 }
 
 struct DomainRow {
@@ -55,7 +54,7 @@ impl<'p> DomainsPage<'p> {
             domains: all.iter().map(|domain| DomainRow::new(context, domain)).collect(),
             may_skip_dns: context.is_console() && context.page.holds(permission::EVERYTHING)?,
             typed: String::new(),
-            errors: Errors::default(),
+            error: None,
         })
     }
 }
@@ -100,7 +99,7 @@ pub(super) async fn add(context: &Context<'_>) -> Answer {
         Err(_) => t.bad_domain.to_owned(),
     };
 
-    let template = DomainsPage { typed, errors: Errors::one("domain", error), ..DomainsPage::new(context)? };
+    let template = DomainsPage { typed, error: Some(error), ..DomainsPage::new(context)? };
     context.show_tab(Tab::Domains, true, &template)
 }
 

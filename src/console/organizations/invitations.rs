@@ -9,11 +9,13 @@ use super::form::Form;
 use super::role_choice;
 use super::texts::Texts;
 use super::view::Tab;
+use super::way_back;
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::api::openid::texts::fill;
 use crate::app::Failure;
 use crate::controls::{Controls, Field, Input, Rejected, Values};
+use crate::domain::hosted::{HostedPage, WayBack};
 use crate::domain::mail::ItemId;
 use crate::domain::organization::Change;
 use crate::domain::organization::invitations::OrganizationInvitation;
@@ -65,7 +67,8 @@ pub(super) async fn send(context: &Context<'_>) -> Answer {
     let count = emails.iter().map(Email::folded).collect::<BTreeSet<_>>().len();
 
     let action = Change::Invite { emails, grant: grant.clone(), language: None }.to(context.id());
-    match page.submit(&page.request()?, action).await {
+    let request = page.request()?.on_page(HostedPage { language: None, way_back: find_application(context) });
+    match page.submit(&request, action).await {
         Ok(_) if count == 1 => context.done(Tab::Members, t.invitation_sent),
         Ok(_) => context.done(Tab::Members, &fill(t.invitations_sent, &[("count", &count.to_string())])),
         Err(Failure::Rejected(Rejection::LimitReached { .. })) => reject(EMAILS, t.too_many_invitations),
@@ -77,6 +80,12 @@ pub(super) async fn revoke(context: &Context<'_>) -> Answer {
     let invitation = context.page.form::<Revoked>()?.invitation.parse().map_err(|_| bad_id())?;
     context.page.execute(Change::RevokeInvitation { invitation }.to(context.id())).await?;
     context.done(Tab::Members, context.t.invitation_revoked)
+}
+
+/// New members continue at the application from which their administrator has come.
+fn find_application(context: &Context<'_>) -> Option<WayBack> {
+    let client = context.way_back.as_ref().and_then(|_| way_back::find_client(context.page))?;
+    Some(WayBack { client, site: None })
 }
 
 fn show(context: &Context<'_>, grant: &Grant, rejected: Option<&Rejected>) -> Answer {

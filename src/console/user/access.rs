@@ -5,7 +5,9 @@ use crate::app::effective_access::Holding;
 use crate::bindings::{Assignment, Assignments, SHOWN};
 use crate::domain::binding::Target;
 use crate::domain::effective::Protocol;
+use crate::domain::{GroupId, organization};
 use crate::effective_access::{Paths, name_of, open_reader, page_of};
+use crate::groups::GroupLink;
 use crate::http::problem::Problem;
 use crate::page::Page;
 use crate::time::Moment;
@@ -32,6 +34,8 @@ pub(super) struct Held {
     pub(super) protocols: String,
     /// Where a role applies.
     pub(super) on: Target,
+    /// The organization that this is, if the signed-in user may open it.
+    pub(super) organization: Option<GroupLink>,
     /// When a role on a resource expires, or a direct membership ends.
     pub(super) expires: Option<Moment>,
 }
@@ -80,6 +84,11 @@ impl Held {
             paths: Paths::to_one(page, &holding.paths, PATHS).without_direct_end(),
             is_direct: direct.is_some(),
             protocols: protocols.map(|protocol| label(*protocol)).collect::<Vec<_>>().join(", "),
+            organization: holding
+                .on
+                .as_ref()
+                .and_then(organization::id_in)
+                .and_then(|id| link_to_organization(page, id)),
             on: holding.on.clone().unwrap_or_else(Target::all),
             expires: holding.expires_at.or(direct.and_then(|step| step.expires_at)).map(Moment::with_zone),
         }
@@ -93,6 +102,11 @@ impl Held {
     fn comes_from(&self, binding: &Assignment) -> bool {
         !binding.scope.has_expired && binding.role.as_str() == self.name && binding.scope.on == self.on
     }
+}
+
+fn link_to_organization(page: &Page<'_>, id: GroupId) -> Option<GroupLink> {
+    organization::find(page.view, page.account, id).ok()??;
+    GroupLink::new(page, id).ok().filter(|link| link.page.is_some())
 }
 
 const fn label(protocol: Protocol) -> &'static str {

@@ -193,6 +193,42 @@ async fn an_invited_user_joins_through_the_provider_and_a_removed_one_needs_that
 }
 
 #[tokio::test]
+async fn a_confined_session_sees_only_the_pages_of_its_organization() {
+    let customer = Customer::new(required()).await;
+    let product = &customer.product;
+    for slug in ["acme", "globex"] {
+        product
+            .send("PUT", &format!("/organizations/{slug}/members/carla"), json!({"administrator": true}))
+            .await
+            .is(200);
+    }
+    let mut tab = customer.link_and_visit("carla").await;
+    let me = format!("/me/{}", product.account.id);
+
+    tab.open(&customer.pages()).await.says("Invite people");
+    for path in ["/organizations", "/security"] {
+        assert!(!tab.open(&format!("{me}{path}")).await.says("Manage").page.contains("Globex"), "{path}");
+    }
+
+    let of_user = [
+        "",
+        "/edit",
+        "/sessions",
+        "/applications",
+        "/activity",
+        "/export",
+        "/organizations/globex",
+        "/organizations/none",
+    ];
+    let of_staff =
+        ["", "/organizations/acme", "/search"].map(|path| format!("/console/{}{path}", product.account.id));
+    for url in of_user.map(|path| format!("{me}{path}")).iter().chain(&of_staff) {
+        tab.open(url).await;
+        assert!(tab.status == 403 && tab.page.contains("Sign in another way"), "{url}: {}", tab.page);
+    }
+}
+
+#[tokio::test]
 async fn a_confined_session_gives_consent() {
     let customer = Customer::new(json!({"organizations": "required", "consent": "ask"})).await;
     let mut tab = customer.visit(person("nia")).await;
