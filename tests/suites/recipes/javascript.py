@@ -25,6 +25,12 @@ RETRY_SECONDS = 30
 
 
 def authjs(rig: Rig) -> None:
+    create_authjs_project(rig)
+    serve_next(rig)
+    check_first_day(rig)
+
+
+def create_authjs_project(rig: Rig) -> None:
     install, settings, *sources = rig.steps
     create_project(rig, f"npm install {NEXT}\n{install}")
     options = {"strict": True, "module": "esnext", "moduleResolution": "bundler", "paths": {"@/*": ["./*"]}}
@@ -36,10 +42,11 @@ def authjs(rig: Rig) -> None:
     for name, source in zip(names, sources, strict=True):
         rig.write(name, source)
 
+
+def serve_next(rig: Rig) -> None:
     rig.environment["NEXT_TELEMETRY_DISABLED"] = "1"
     rig.shell("npx next build")
     rig.serve("npx next start --hostname 127.0.0.1", "/")
-    check_first_day(rig)
 
 
 def express(rig: Rig) -> None:
