@@ -4,7 +4,7 @@ mod addresses;
 mod app_passwords;
 mod details;
 mod dev;
-pub(super) mod factors;
+mod factors;
 mod first_passkeys;
 mod invitations;
 mod languages;

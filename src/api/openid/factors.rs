@@ -5,6 +5,7 @@ use warp::http::StatusCode;
 
 use super::address::confirm_address;
 use super::authorize::signed_in_as;
+use super::organizations::factor as confined;
 use super::pages::{
     NewAuthenticator, NewPasskey, Question, RecoveryCodes, RemoveFactor, TotpEnrolment, with_script,
 };
@@ -18,7 +19,6 @@ use crate::app::{Caller, Failure, Request};
 use crate::call::Call;
 use crate::domain::directory::ldap;
 use crate::domain::factor::{self, Factor, FactorCommand, FactorKind, Passkey};
-use crate::domain::organization::members;
 use crate::domain::sms::PhoneNumber;
 use crate::domain::user::{self, User};
 use crate::domain::{Action, DeviceId, FactorId, Label, Principal, Rejection, Timestamp, UserId};
@@ -89,7 +89,14 @@ pub(super) async fn factors(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let Form { ui_locales, .. } = call.query()?;
     visit.speak(ui_locales.as_deref());
-    super::way_back::enter(&mut visit, "factors")?.map_or_else(|| back(&visit), Ok)
+    if let Some(redirect) = super::way_back::enter(&mut visit, "factors")? {
+        return Ok(redirect);
+    }
+
+    match visit.browser.as_ref().zip(visit.confinement()) {
+        Some((browser, organization)) => confined::show(&visit, browser, organization),
+        None => back(&visit),
+    }
 }
 
 fn factors_of(visit: &Visit<'_>, browser: &Browser) -> Result<Vec<Factor>, Problem> {
@@ -132,11 +139,8 @@ pub(super) async fn change_factors(api: &Api, call: &Call, account: &str) -> Ans
     visit.speak(ui_locales.as_deref());
     super::way_back::recall(&mut visit)?;
     let Some(browser) = visit.browser.as_ref() else { return back(&visit) };
-    if let (Some(organization), Principal::User(user)) = (browser.confinement, browser.session.principal)
-        && members::has_anything_outside(&visit.view, visit.account, organization, user)?
-    {
-        // Her factors also protect what that organization's provider must not open.
-        return visit.go_to("sign-in", &[("page", "factors"), ("ui_locales", visit.texts.tag)]);
+    if confined::needs_own_sign_in(&visit, browser)? {
+        return confined::ask_for_own_sign_in(&visit);
     }
     if visit.is_foreign {
         let (t, on) = (visit.texts, visit.at("factors", &[]));
@@ -214,6 +218,9 @@ pub(super) fn in_session(visit: &Visit<'_>, caller: &Caller) -> Result<Request, 
 pub(super) fn back(visit: &Visit<'_>) -> Answer {
     if visit.browser.is_none() {
         return visit.go_to("sign-in", &[("page", "factors")]);
+    }
+    if visit.confinement().is_some() {
+        return visit.go_to("factors", &[("ui_locales", visit.texts.tag)]);
     }
 
     let application =

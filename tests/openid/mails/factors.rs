@@ -24,7 +24,7 @@ async fn mailed_code(post: &Post, to: &str) -> String {
     code_in(&post.letter(to, "Confirm your email address").await)
 }
 
-pub(crate) fn code_in(letter: &ParsedMail) -> String {
+fn code_in(letter: &ParsedMail) -> String {
     let is_code = |line: &&str| line.len() == 6 && line.bytes().all(|byte| byte.is_ascii_digit());
     letter.text.lines().find(is_code).unwrap().to_owned()
 }

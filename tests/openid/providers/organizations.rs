@@ -18,7 +18,6 @@ use support::tokens::claims;
 use super::mock::parameters;
 use super::{REFUSED, Stage, person, with};
 use crate::factors::all_between;
-use crate::mails::factors::code_in;
 use crate::mails::tab::Tab;
 use crate::organizations::{CHOOSE, Product, required};
 
@@ -76,6 +75,24 @@ impl Customer {
     }
 }
 
+/// Enters the code from nia's email, and then that of a new authenticator app.
+async fn add_authenticator(tab: &mut Tab, mailbox: &Mailbox) {
+    let letter = eventually("an email to nia", async || {
+        let mut letters = mailbox.mails().into_iter().map(|(_, mail)| ParsedMail::read(mail.as_bytes()));
+        letters.find(|letter| letter.to == "nia@acme.test")
+    })
+    .await;
+    let is_code = |line: &&str| line.len() >= 6 && line.bytes().all(|byte| byte.is_ascii_digit());
+    tab.submit(&[("code", letter.text.lines().find(is_code).unwrap())]).await.says("Scan this code");
+
+    let secret = all_between(&tab.page, "<code class=\"key\" dir=\"ltr\">", "<")[0];
+    let code = Phone::shown(&json!({"id": "", "secret": secret})).code(0);
+    let step = tab.url.ends_with("/factors").then_some(("step", "confirm"));
+    let typed: Vec<_> = step.into_iter().chain([("code", code.as_str())]).collect();
+    tab.submit(&typed).await.says("Recovery codes");
+    tab.go_on().await;
+}
+
 impl Tab {
     async fn follow_button(&mut self, label: &str) -> &mut Self {
         let (before, _) = self.page.split_once(label).unwrap_or_else(|| panic!("{}", self.page));
@@ -128,7 +145,7 @@ async fn a_consultant_in_both_must_sign_in_again() {
         assert!(tab.url.contains("error=login_required"), "{}", tab.url);
         assert!(!tab.open(&request).await.says(FORM).page.contains("Globex"));
     }
-    for page in ["apps", "identities"] {
+    for page in ["apps", "identities", "factors"] {
         tab.open(&format!("{}/{page}", application.issuer)).await.says(FORM);
     }
 
@@ -155,18 +172,23 @@ async fn a_first_factor_takes_the_email_code_and_is_only_for_users_of_that_organ
 
     let mut tab = customer.visit(person("nia")).await;
     tab.says("Code from the email");
-    let letter = eventually("an email to nia", async || {
-        let mut letters = mailbox.mails().into_iter().map(|(_, mail)| ParsedMail::read(mail.as_bytes()));
-        letters.find(|letter| letter.to == "nia@acme.test")
-    })
-    .await;
-    tab.submit(&[("code", &code_in(&letter))]).await;
-
-    let secret = all_between(&tab.page, "<code class=\"key\" dir=\"ltr\">", "<")[0];
-    let phone = Phone::shown(&json!({"id": "", "secret": secret}));
-    tab.submit(&[("code", &phone.code(0))]).await;
-    tab.says("Recovery codes").go_on().await;
+    add_authenticator(&mut tab, &mailbox).await;
     assert_eq!(product.signed_in_to(&tab).await, "acme");
+}
+
+#[tokio::test]
+async fn a_confined_session_adds_the_factor_that_its_organization_requires() {
+    let customer = Customer::new(required()).await;
+    let product = &customer.product;
+    let mailbox = Mailbox::open().await;
+    send_mails_to(&customer.stage.nodes[0], &mailbox.url()).await;
+    product.send("PATCH", "/organizations/acme", json!({"require": "aal2"})).await.is(200);
+
+    let mut tab = customer.visit(person("nia")).await;
+    tab.says("two-step verification").go_on().await.says("Add an authenticator app").submit(&[]).await;
+    add_authenticator(&mut tab, &mailbox).await;
+    assert_eq!(tab.url, "https://orders.stories.test/");
+    assert_eq!(product.signed_in_to(tab.open(&product.application.request(&[])).await).await, "acme");
 }
 
 #[tokio::test]

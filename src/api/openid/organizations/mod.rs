@@ -1,6 +1,7 @@
 //! The pages on which a user chooses, creates or joins an organization. Its providers are in [`super::providers`].
 
 pub(super) mod choice;
+pub(super) mod factor;
 pub(super) mod invitation;
 pub(super) mod sign_up;
 
