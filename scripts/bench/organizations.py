@@ -3,6 +3,7 @@
 import json
 import os
 import secrets
+from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
 from typing import Any
@@ -40,7 +41,7 @@ class Product(Side):
         def create(connection: fill.Connection, number: int) -> None:
             self.post(connection, "", {"slug": f"firm-{number}", "name": f"Firm {number}"})
 
-        return self.fill("organizations", count, create)
+        return self.grow("organizations", count, create)
 
     def add_providers(self, count: int) -> float:
         """The same for a verified domain with a provider."""
@@ -53,9 +54,9 @@ class Product(Side):
             self.post(connection, f"/firm-{number}/domains/{domain}/verify", {"skip_dns": True})
             self.post(connection, f"/firm-{number}/identity-providers", provider)
 
-        return self.fill("providers", count, create)
+        return self.grow("providers", count, create)
 
-    def fill(self, what: str, count: int, create: Any) -> float:
+    def grow(self, what: str, count: int, create: Callable[[fill.Connection, int], None]) -> float:
         before = rss_mb(self.leader.pid)
         fill.repeat(self.leader.url, what, count, create)
         settle([self.leader.pid], 30)
