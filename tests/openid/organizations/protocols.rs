@@ -10,7 +10,7 @@ use support::tokens::claims;
 
 use super::{CHOOSE, DENIED, Product};
 use crate::factors::all_between;
-use crate::forward_auth::{Site, WIKI};
+use crate::forward_auth::WIKI;
 use crate::mails::tab::Tab;
 
 const GRANT: &str = "urn:ietf:params:oauth:grant-type:device_code";
@@ -75,17 +75,10 @@ async fn each_saml_assertion_has_the_chosen_organization() {
 }
 
 #[tokio::test]
-async fn a_removed_member_loses_the_session_at_a_proxy() {
+async fn a_site_behind_a_proxy_cannot_use_organizations() {
     let product = Product::new(json!({})).await;
-    let wiki = json!({
-        "id": "wiki", "name": "Wiki", "access": {"everyone": true}, "organizations": "required", "proxy": {"origins": [WIKI]},
-    });
-    product.send("POST", "/clients", wiki).await.is(201);
+    let wiki =
+        json!({"id": "wiki", "name": "Wiki", "organizations": "optional", "proxy": {"origins": [WIKI]}});
 
-    let mut site = Site::of_wiki(&product.client, &product.account);
-    site.sign_in(&mut Tab::new(&product.client).browser, "ann").await;
-    site.fetch("/").await.is(200);
-
-    product.delete("/organizations/acme/members/ann").await;
-    site.fetch("/").await.is(401);
+    assert_eq!(product.send("POST", "/clients", wiki).await.is(400).json["field"], "organizations");
 }

@@ -356,3 +356,31 @@ async fn a_saml_provider_has_its_own_metadata_and_acs_url() {
     tab.open(next.header("location").unwrap().strip_prefix(OPENID_BASE).unwrap()).await;
     assert_eq!(product.signed_in_to(&tab).await, "acme");
 }
+
+#[tokio::test]
+async fn a_token_from_the_provider_has_nothing_that_the_user_holds_in_the_account() {
+    let claims_of_client =
+        json!([{"name": "mapped", "from": "roles"}, {"name": "staff", "value": true, "if_role": "support"}]);
+    let scopes = ["openid", "roles", "tickets:read"];
+    let settings = json!({"organizations": "optional", "scopes": scopes, "claims": claims_of_client});
+    let customer = Customer::new(settings).await;
+    let product = &customer.product;
+    product.send("POST", "/roles", json!({"name": "support", "permissions": ["tickets:read"]})).await.is(201);
+    product.account.ask(&product.client, 0, "PUT", "/users/carla/roles/support").await.is(200);
+    let scope = scopes.join(" ");
+    let request = [("organization", "acme"), ("scope", scope.as_str())];
+
+    let by_password = product.redeem(&product.sign_in("carla", &request).await).await;
+    let mut tab = customer.link_and_visit("carla").await;
+    tab.open(&product.application.request(&request)).await;
+    let by_provider = product.redeem(&tab).await;
+
+    for (tokens, is_own) in [(by_password, true), (by_provider, false)] {
+        let id_token = claims(&tokens.text("id_token"));
+        assert_eq!(tokens.text("scope").contains("tickets:read"), is_own);
+        assert_eq!(id_token.get("staff").is_some(), is_own);
+        for claim in ["roles", "mapped"] {
+            assert_eq!(id_token[claim] == json!(["support"]), is_own, "{id_token}");
+        }
+    }
+}

@@ -153,8 +153,8 @@ impl App {
             // Nobody has vetted such a client, so it learns only what the user has consented to.
             let may_see_name = !client.is_self_made() || scope.split(' ').any(|scope| scope == "profile");
             let mut claims = AccessClaims { scope, scopes_omitted: false, ..(*good.claims).clone() };
-            let subject = Subject { view, account, principal: &good.live.session.principal };
             let membership = Membership::of_session(view, account, &good.live.session, self.now(view))?;
+            let subject = Subject::new(view, account, &good.live.session.principal, membership.as_ref());
             if claims.is_of_keycloak() {
                 let id = ClientId::parse(&claims.client_id)?;
                 if let Some(keycloak) = Keycloak::of(subject, &id, &claims.scope)? {
@@ -185,7 +185,7 @@ impl App {
         Ok(if is_good {
             let scopes: Vec<String> = own.scopes.iter().map(ToString::to_string).collect();
             let subject =
-                Subject { view, account, principal: &session.principal }.identify_at(&client.row.id)?;
+                Subject::new(view, account, &session.principal, None).identify_at(&client.row.id)?;
             let expires_at = terms_of(view, account, session.id)?.cap(session.expires_at);
             let membership = Membership::of_session(view, account, &session, self.now(view))?;
             let mut told = json!({
@@ -348,15 +348,14 @@ pub(super) fn userinfo_of(
     let mut told = claims::of(view, account, &client.row.id, principal, &access.scope)?;
     let names = requested_claims::of(view, account, access.sid)?.userinfo;
     told.extend(release(view, account, client, principal, &names)?);
-    let subject = Subject { view, account, principal };
+    let subject = Subject::new(view, account, principal, membership);
     let of_id_token = subject.mapped(&client.row.id, Destination::IdToken, access, membership)?;
     let may_be_omitted = of_id_token.may_exceed_id_token(&told, access);
 
     if let Some(keycloak) = Keycloak::of(subject, &client.row.id, &access.scope)? {
         keycloak.add_to_userinfo(&mut told)?;
     } else {
-        Lists::read(view, account, principal, &access.scope, &client.row, usize::MAX)?
-            .add_to_userinfo(&mut told);
+        Lists::read(subject, &access.scope, &client.row, usize::MAX)?.add_to_userinfo(&mut told);
     }
     if may_be_omitted {
         of_id_token.add_all(&mut told);

@@ -23,7 +23,7 @@ pub(super) fn of(
     let has = |scope: &str| scopes.split(' ').any(|given| given == scope);
     let mut claims = Map::new();
     let mut tell = |name: &str, value: Value| drop(claims.insert(name.to_owned(), value));
-    tell("sub", Subject { view, account, principal }.identify_at(client)?.into());
+    tell("sub", Subject::new(view, account, principal, None).identify_at(client)?.into());
     if has("profile") {
         let (first, last) = (user.first_name.as_ref(), user.last_name.as_ref());
         let texts = [

@@ -86,7 +86,7 @@ impl Demands {
         client: &KnownClient,
         browser: &Browser,
     ) -> Result<Option<OAuthError>, Failure> {
-        let user = Subject { view, account, principal: &browser.session.principal };
+        let user = Subject::new(view, account, &browser.session.principal, None);
         if let Some(expected) = self.subject
             && expected != id_of(&[user.identify_at(&client.row.id)?.as_str()])
         {

@@ -81,7 +81,7 @@ impl<'k> Keycloak<'k> {
         token: &mut AccessClaims,
         usage: &ClientCase<'_>,
     ) -> Result<Vec<String>, Failure> {
-        let Subject { view, account, principal } = self.subject;
+        let Subject { view, account, principal, .. } = self.subject;
         let roles = self.roles()?;
         let audiences = self.list_admitting_audiences(&roles, usage)?;
         match audiences.as_slice() {

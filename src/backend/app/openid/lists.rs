@@ -3,6 +3,7 @@
 use conclave_cluster::state::View;
 use serde_json::{Map, Value};
 
+use super::mapped::Subject;
 use super::token::AccessClaims;
 use crate::app::Failure;
 use crate::auth::claims::fitting;
@@ -34,16 +35,15 @@ pub(super) const MAX_ROLES_IN_TOKEN: usize = MAX_CLAIMS_BYTES / 4 + 1;
 impl Lists {
     /// Reads the lists for these scopes, with at most `max_roles` roles.
     pub(super) fn read(
-        view: &View,
-        account: AccountId,
-        principal: &Principal,
+        subject: Subject<'_>,
         scopes: &str,
         client: &Client,
         max_roles: usize,
     ) -> Result<Self, Failure> {
+        let Subject { view, account, principal, is_confined } = subject;
         let has = |scope: &str| scopes.split(' ').any(|given| given == scope);
         let groups_claim = client.groups_claim;
-        let roles = if has("roles") || has("groups") {
+        let roles = if !is_confined && (has("roles") || has("groups")) {
             effective::first_roles_of(view, account, principal, max_roles)?
         } else {
             Vec::new()
@@ -52,6 +52,7 @@ impl Lists {
         let groups = match groups_claim {
             _ if !has("groups") => None,
             GroupsClaim::Roles => Some(roles.clone()),
+            GroupsClaim::Groups if is_confined => Some(Vec::new()),
             GroupsClaim::Groups => Some(shared_group_names(view, account, &client.id, principal)?),
         };
         Ok(Self { roles, groups, groups_claim, has_roles_scope: has("roles") })

@@ -23,6 +23,8 @@ pub(in crate::app) struct Subject<'s> {
     pub(in crate::app) view: &'s View,
     pub(in crate::app) account: AccountId,
     pub(in crate::app) principal: &'s Principal,
+    /// Whoever runs an organization's provider can get tokens for its users. So these have none of the account's roles and groups.
+    pub(in crate::app) is_confined: bool,
 }
 
 /// The mapped claims for one destination.
@@ -38,7 +40,16 @@ const MAX_ESCAPED_NONCE_BYTES: usize = 6 * MAX_NONCE_BYTES;
 /// The names of an ID token's own claims, and the values of those that have a fixed length.
 const ID_TOKEN_FRAME_BYTES: usize = 256;
 
-impl Subject<'_> {
+impl<'s> Subject<'s> {
+    pub(in crate::app) fn new(
+        view: &'s View,
+        account: AccountId,
+        principal: &'s Principal,
+        membership: Option<&Membership>,
+    ) -> Self {
+        Self { view, account, principal, is_confined: membership.is_some_and(|own| own.is_confined) }
+    }
+
     /// The claims that a client has mapped for itself. `access` is the access token that is issued with them.
     pub(super) fn mapped(
         &self,
@@ -95,7 +106,10 @@ impl Subject<'_> {
     }
 
     fn meets_conditions(&self, entry: &Mapping) -> Result<bool, Rejection> {
-        let Self { view, account, principal } = *self;
+        let Self { view, account, principal, is_confined } = *self;
+        if is_confined {
+            return Ok(entry.if_group.is_none() && entry.if_role.is_none());
+        }
         if let Some(group) = entry.if_group
             && !nested::all_groups_of(view, account, principal)?.contains(group)
         {
@@ -113,7 +127,7 @@ impl Subject<'_> {
         source: &Source,
         amr: Option<&[String]>,
     ) -> Result<Option<Value>, Failure> {
-        let Self { view, account, principal } = *self;
+        let Self { view, account, principal, is_confined } = *self;
         Ok(match source {
             Source::Value(json) => Some(parse(json)?),
             Source::Attribute(key) => {
@@ -129,6 +143,7 @@ impl Subject<'_> {
             Source::Name => self.of_user(display_name)?,
             Source::GivenName => self.of_user(|user| user.first_name.as_ref().map(ToString::to_string))?,
             Source::FamilyName => self.of_user(|user| user.last_name.as_ref().map(ToString::to_string))?,
+            Source::Groups | Source::Roles if is_confined => Some(Value::Array(Vec::new())),
             Source::Groups => Some(shared_group_names(view, account, client, principal)?.into()),
             Source::Roles => {
                 Some(effective::roles_of(view, account, principal)?.iter().map(ToString::to_string).collect())

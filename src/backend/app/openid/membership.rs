@@ -15,6 +15,8 @@ use crate::domain::{AccountId, GroupId, Label, Principal, Read, Rejection, RoleN
 pub(in crate::app) struct Membership {
     organization: Organization,
     roles: BTreeSet<RoleName>,
+    /// Whether the session comes from the organization's provider.
+    pub(super) is_confined: bool,
 }
 
 impl Membership {
@@ -29,7 +31,9 @@ impl Membership {
 
         // A token without the claims could pass for one that no organization limits.
         let organization = organization::find(rows, account, id)?.ok_or(Rejection::Unauthenticated)?.value;
-        Ok(Some(Self { organization, roles: members::roles_of(rows, account, id, user, now)? }))
+        let roles = members::roles_of(rows, account, id, user, now)?;
+        let is_confined = access::confinement(rows, account, session.id)?.is_some();
+        Ok(Some(Self { organization, roles, is_confined }))
     }
 
     pub(super) const fn organization_id(&self) -> GroupId {

@@ -274,7 +274,7 @@ impl App {
         )?;
         let has = |wanted: &str| scopes.iter().any(|scope| scope == wanted);
         let is_user = matches!(session.principal, Principal::User(_));
-        let subject = Subject { view, account, principal: &session.principal };
+        let subject = Subject::new(view, account, &session.principal, membership.as_ref());
         let scope = scopes.join(" ");
         let keycloak =
             Keycloak::of(subject, &client.row.id, &scope)?.filter(|_| resources.is_empty() && !is_for_api);
@@ -295,7 +295,7 @@ impl App {
             asserted.cap(view, account, &session.principal, expires_at)?
         };
         let ahead = self.ahead(view);
-        let lists = Lists::read(view, account, &session.principal, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
+        let lists = Lists::read(subject, &scope, &client.row, MAX_ROLES_IN_TOKEN)?;
         let shown = if is_user { Some(client_session::factors(view, account, session.id)?) } else { None };
         let terms = policy_sessions::terms_of(view, account, session.id)?;
         let usage = ClientCase {
@@ -400,7 +400,7 @@ pub(super) fn id_claims(
     told.extend(of_token.as_object().cloned().unwrap_or_default());
     told.extend(draft.membership.iter().flat_map(Membership::claims));
     told.extend(given.nonce.clone().map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
-    let subject = Subject { view, account, principal: &session.principal };
+    let subject = Subject::new(view, account, &session.principal, draft.membership.as_ref());
     let keycloak = Keycloak::of(subject, &client.row.id, &access.scope)?;
     if let Some(keycloak) = &keycloak {
         keycloak.begin_id_token(&mut told, access);
@@ -441,6 +441,7 @@ pub(super) fn still_granted(
     let allowed = client.list_allowed_scopes(view, account, &resources)?;
     let is_free =
         |scope: &str| is_foreign || SCOPES.contains(&scope) || open.iter().any(|open| open.as_str() == scope);
+    let is_confined = membership.is_some_and(|own| own.is_confined);
     let mut granted = Vec::with_capacity(scopes.len());
     for scope in scopes {
         let scope = scope.as_str();
@@ -448,7 +449,7 @@ pub(super) fn still_granted(
         if is_free(scope)
             || optional.iter().any(|one| one.as_str() == scope)
             || (is_for_api && scope == api_access::SCOPE)
-            || (is_of_client && authority::holds(view, account, &session.principal, scope)?)
+            || (is_of_client && !is_confined && authority::holds(view, account, &session.principal, scope)?)
             || (is_of_client
                 && membership.map_or(Ok(false), |own| own.gives_scope(view, account, &resources, scope))?)
         {

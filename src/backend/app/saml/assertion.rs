@@ -64,11 +64,11 @@ impl ServiceProvider {
         factors: &[Factor],
         membership: Option<&Membership>,
     ) -> Result<Vec<Attribute>, Failure> {
-        let subject = Subject { view, account: self.account, principal };
+        let subject = Subject::new(view, self.account, principal, membership);
         let (groups, amr) = (nested::all_groups_of(view, self.account, principal)?, methods(factors));
         let mut attributes = Vec::new();
         for entry in &self.settings.attributes {
-            if entry.if_group.is_none_or(|id| groups.contains(id)) {
+            if entry.if_group.is_none_or(|id| !subject.is_confined && groups.contains(id)) {
                 let value = if let Source::Organization(field) = &entry.source {
                     membership.and_then(|own| own.value(field))
                 } else {

@@ -152,6 +152,16 @@ pub fn find_obstacle_at(
     Ok((of_client(rows, account, client)?.mode == Mode::Required).then_some(Obstacle::Missing))
 }
 
+/// Whether the provider is an organization's, and the client or API would not read to which organization a token is limited.
+pub(crate) fn is_closed_to(
+    rows: &dyn Read,
+    account: AccountId,
+    client: &ClientId,
+    via: Option<ProviderUid>,
+) -> Result<bool, Rejection> {
+    Ok(organization_of(rows, account, via)?.is_some() && of_client(rows, account, client)?.mode == Mode::Off)
+}
+
 fn organization_of(
     rows: &dyn Read,
     account: AccountId,

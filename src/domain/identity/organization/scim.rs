@@ -11,7 +11,7 @@ pub mod users;
 use serde::{Deserialize, Serialize};
 
 use super::{check_limit, key_in};
-use crate::authority::Caller;
+use crate::authority::{Caller, is_allowed};
 use crate::directory::Provision;
 use crate::rows::tables;
 use crate::service::NewApiKey;
@@ -77,8 +77,21 @@ pub fn authenticate(
     let (organization, id) = pointer.value;
 
     let is_open = account::find(rows, account)?.is_some_and(|row| row.value.is_open());
-    let has_key = |one: &Directory| one.keys.iter().any(|own| own.hash == *key && now < own.expires_at);
-    Ok(find(rows, account, organization, id)?.filter(|one| is_open && has_key(one)))
+    let Some(directory) = find(rows, account, organization, id)?.filter(|_| is_open) else { return Ok(None) };
+    let Some(found) = directory.keys.iter().find(|own| own.hash == *key && now < own.expires_at) else {
+        return Ok(None);
+    };
+
+    // A disabled administrator stays a member, and must not go on with her key.
+    let is_paused = match found.created_by {
+        Some(author @ Principal::User(user))
+            if super::members::is_member(rows, account, organization, user) =>
+        {
+            !is_allowed(author.standing(rows, account).map(drop))?
+        }
+        Some(_) | None => false,
+    };
+    Ok((!is_paused).then_some(directory))
 }
 
 /// Applies a SCIM request. `expected` is the revision of the user or group from which the node has derived it.

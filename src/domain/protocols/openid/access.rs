@@ -251,7 +251,7 @@ pub fn required_assurance(
 }
 
 /// The clients in the audience of a token: the owners of its resources, else those that the token format names.
-fn apis_of(
+pub(super) fn apis_of(
     rows: &dyn Read,
     account: AccountId,
     client: &ClientId,

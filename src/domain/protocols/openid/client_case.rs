@@ -106,6 +106,15 @@ impl<'a> ClientCase<'a> {
         let Principal::User(user) = self.who else { return Ok(None) };
         let sign_in = SignIn { user, via: self.via, assurance: self.assurance };
 
+        if self.via.is_some() {
+            let apis = access::apis_of(rows, account, self.client, self.resources)?;
+            for id in std::iter::once(self.client).chain(&apis) {
+                if organization::is_closed_to(rows, account, id, self.via)? {
+                    return Ok(Some(Denial::Organization(self.client.clone(), Obstacle::Confined)));
+                }
+            }
+        }
+
         let obstacle =
             organization::find_obstacle_at(rows, account, self.client, sign_in, self.organization)?;
         Ok(obstacle.map(|obstacle| match obstacle {
@@ -128,7 +137,7 @@ impl<'a> ClientCase<'a> {
                 return Ok(false);
             }
         }
-        Ok(true)
+        Ok(!organization::is_closed_to(rows, account, api, self.via)?)
     }
 
     /// What the enforced policies of the client and its APIs require.

@@ -372,6 +372,12 @@ impl Options {
                 Ok(())
             };
         }
+        if self.proxy.is_some() {
+            return Err(Rejection::invalid(
+                "organizations",
+                "must be `off` with `proxy`: no header names an organization",
+            ));
+        }
         if mode == Mode::Required && self.ldap.is_some() {
             return Err(Rejection::invalid(
                 "organizations",

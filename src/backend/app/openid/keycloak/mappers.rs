@@ -34,7 +34,7 @@ impl Keycloak<'_> {
         roles: &Roles,
         place: ClaimPlace,
     ) -> Result<(), Failure> {
-        let Subject { view, account, principal } = self.subject;
+        let Subject { view, account, principal, .. } = self.subject;
         for claim in self.claims_in(place) {
             let value = match &claim.source {
                 // Under this name, `email_verified` warns of an address that the user has merely typed.
@@ -73,7 +73,7 @@ impl Keycloak<'_> {
     }
 
     pub(super) fn read(&self, source: &Source) -> Result<Option<Value>, Failure> {
-        let Subject { view, account, principal } = self.subject;
+        let Subject { view, account, principal, .. } = self.subject;
         match (source, principal) {
             (Source::Id, _) => Ok(Some(legacy_id::subject(view, account, self.client, principal)?.into())),
             (Source::Login, Principal::Service(id)) => Ok(service::find(view, account, *id)?

@@ -19,7 +19,11 @@ pub(super) struct Roles {
 }
 
 pub(super) fn list_held(subject: Subject<'_>) -> Result<Vec<String>, Rejection> {
-    let Subject { view, account, principal } = subject;
+    let Subject { view, account, principal, is_confined } = subject;
+    if is_confined {
+        return Ok(Vec::new());
+    }
+
     let roles = effective::roles_of(view, account, principal)?;
     roles.iter().map(|role| source_role::name_of(view, account, role)).collect()
 }
@@ -73,7 +77,11 @@ impl Keycloak<'_> {
 
     /// Keycloak lists only the groups of which the user is a direct member.
     pub(super) fn groups(&self, has_paths: bool) -> Result<Vec<String>, Failure> {
-        let Subject { view, account, principal } = self.subject;
+        let Subject { view, account, principal, is_confined } = self.subject;
+        if is_confined {
+            return Ok(Vec::new());
+        }
+
         let shared = options::shared_groups(view, account, self.client)?;
         let is_shared = |id: &GroupId| match &shared {
             SharedGroups::All => true,

@@ -15,7 +15,7 @@ const MAX_BYTES: usize = 255;
 impl Subject<'_> {
     /// The `sub` by which a client knows the principal. A mapped value that identifies somebody else gives way to the ID.
     pub(in crate::app::openid) fn identify_at(&self, client: &ClientId) -> Result<String, Failure> {
-        let Self { view, account, principal } = *self;
+        let Self { view, account, principal, .. } = *self;
         let id = legacy_id::subject(view, account, client, principal)?;
         let Principal::User(own) = principal else { return Ok(id) };
         let Some(source) = keycloak::subject::source_of(view, account, client)? else { return Ok(id) };

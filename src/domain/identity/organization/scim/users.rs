@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::super::{domains, groups, key_in, key_of_user, last_id, leaving, members};
+use super::super::{access, domains, groups, key_in, key_of_user, last_id, leaving, members};
 use super::{Directory, check_revision, record};
 use crate::directory::users::UserView;
 use crate::directory::{ExternalName, UserState};
@@ -16,7 +16,7 @@ use crate::user::attributes::Attributes;
 use crate::user::{self, PasswordlessUser, User, UserStatus};
 use crate::{
     AccountId, Context, Email, GroupId, Label, Noun, Principal, Read, Rejection, Reply, Timestamp, UserId,
-    factor, group, mail, openid, purge,
+    factor, group, mail, openid, purge, session,
 };
 
 /// What SCIM has written about a user.
@@ -346,6 +346,7 @@ fn update_profile(
     }
 
     let ScimUser { email, first_name, last_name, .. } = written.clone();
+    let email = if has_own_way_in(rows, account, organization, id)? { before.email.clone() } else { email };
     let new_address =
         email.clone().filter(|new| before.email.as_ref().map(Email::folded) != Some(new.folded()));
     if new_address.is_some() {
@@ -354,6 +355,22 @@ fn update_profile(
     }
     user::set_names(context, &User { email, first_name, last_name, ..before })?;
     new_address.map_or(Ok(()), |email| confirm_address(context, id, &email))
+}
+
+/// Whether the user has signed in apart from the organization's provider, or can. A new address would then be confirmed for whoever
+/// has set that up, who may have had the old one.
+fn has_own_way_in(
+    rows: &dyn Read,
+    account: AccountId,
+    organization: GroupId,
+    id: UserId,
+) -> Result<bool, Rejection> {
+    for one in session::stored(rows, account, &Principal::User(id))? {
+        if access::confinement(rows, account, one.id)? != Some(organization) {
+            return Ok(true);
+        }
+    }
+    Ok(user::find_password(rows, account, id)?.is_some() || factor::has_any(rows, account, id)?)
 }
 
 /// The owner of a domain decides who has its addresses.

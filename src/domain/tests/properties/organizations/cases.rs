@@ -8,7 +8,10 @@ use super::{backup, restore, team};
 use crate::directory::{GroupChanges, Provision};
 use crate::end_date::EndDateCommand;
 use crate::federation::Denial;
+use crate::openid::OpenIdCommand;
 use crate::openid::assurance::Assurance;
+use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
+use crate::openid::session::Program;
 use crate::organization::domains::{self, DomainCheck, DomainProof, SUSPENDED_AFTER};
 use crate::organization::{
     self, Change, MAX_FOUNDED, NewOrganization, OrganizationChanges, OrganizationCommand, invitations,
@@ -18,7 +21,11 @@ use crate::role::RoleChanges;
 use crate::rows::{split_key_of, tables};
 use crate::slug::Slug;
 use crate::tests::growth::count_rows;
-use crate::{Action, Actor, GroupId, Lifetime, Permission, Principal, Rejection, UserId, purge};
+use crate::user::UserStatus;
+use crate::{
+    Action, Actor, GroupId, Lifetime, PasswordHash, Permission, Principal, Rejection, SessionId, UserId,
+    purge,
+};
 
 fn invite(address: &str) -> Change {
     Change::Invite { emails: vec![email(address)], grant: grant(&["viewer"], false), language: None }
@@ -223,6 +230,56 @@ fn scim_groups_give_roles_while_the_member_is_active() {
             (world.is_member(ACME, user), world.may_edit(user, &ACME.document())),
             (is_active, is_active)
         );
+    }
+}
+
+#[test]
+fn scim_moves_no_user_with_a_password_to_another_address() {
+    for has_password in [false, true] {
+        let mut world = World::new();
+        let user = create_by_scim(&mut world, "new@acme.example");
+        if has_password {
+            let password = PasswordHash::new("hash".to_owned());
+            world.run(Action::SetPassword { user, password, history: 0 }).unwrap();
+        }
+
+        let state = describe_user("cfo@acme.example", None);
+        world.provision(ACME, Provision::UpdateUser { user, state }).unwrap();
+
+        assert_eq!(world.find_user("cfo@acme.example").is_none(), has_password);
+    }
+}
+
+#[test]
+fn the_scim_key_of_a_disabled_administrator_is_rejected() {
+    let mut world = World::new();
+    world.run(Action::SetUserStatus { user: id_of(ANN), status: UserStatus::Disabled }).unwrap();
+
+    let delete = Provision::DeleteUser { user: id_of(CONSULTANT) };
+    assert_eq!(world.provision(ACME, delete), Err(Rejection::Unauthenticated));
+}
+
+#[test]
+fn a_token_from_the_provider_reaches_no_client_without_organizations() {
+    let mut world = World::new();
+    let (staff, settings) = (ClientId::parse("staff").unwrap(), vec![ClientSetting::Name(label("Staff"))]);
+    let new = NewClient { id: staff.clone(), client_type: ClientType::Confidential, settings, secret: None };
+    world.run(Action::OpenId(OpenIdCommand::CreateClient(new))).unwrap();
+    world.connect(ACME, CONSULTANT).unwrap();
+    let by_password = world.sign_in(CONSULTANT).unwrap();
+    let by_sso = world.sign_in_at(ACME, CONSULTANT, CONSULTANT).unwrap();
+
+    for (browser, is_allowed) in [(by_password, true), (by_sso, false)] {
+        let exchange = Program {
+            session: SessionId::new(world.new_id()),
+            client: staff.clone(),
+            subject: Some(world.open_application(&browser, Some(ACME)).unwrap()),
+            key: None,
+            scopes: Vec::new(),
+            resources: Vec::new(),
+            access: Lifetime::from_secs(60),
+        };
+        assert_eq!(world.run(Action::OpenId(OpenIdCommand::OpenProgram(exchange))).is_ok(), is_allowed);
     }
 }
 
