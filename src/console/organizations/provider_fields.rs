@@ -77,7 +77,7 @@ pub(super) fn values_of(provider: &Provider) -> Values {
     match &provider.protocol {
         Protocol::OAuth(oauth) => values.set(CLIENT_ID, oauth.client_id.as_str()),
         Protocol::Saml(saml) => {
-            values.set(METADATA_URL, saml.metadata_url.as_ref().map_or("", |url| url.as_str()))
+            values.set(METADATA_URL, saml.metadata_url.as_ref().map_or("", |url| url.as_str()));
         }
         Protocol::Ldap(_) => {}
     }

@@ -14,6 +14,7 @@ use crate::http::problem::Problem;
 
 #[derive(Template)]
 #[template(path = "sso.html", config = "organizations/pages/askama.toml")]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 struct SsoPage<'p> {
     frame: &'p Frame,
     error: Option<String>,

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::mail::ItemId;
 use crate::mail::link::LinkCommand;
 use crate::openid::client::{self, ClientId};
+use crate::organization::{Change, OrganizationCommand};
 use crate::rows::tables;
 use crate::{AccountId, Action, Context, Label, Read, Rejection, UserId, language, level, mail, user};
 
@@ -46,7 +47,11 @@ impl WayBack {
 impl HostedPage {
     /// Whether the action keeps anything of this page.
     pub fn matters_to(&self, action: &Action) -> bool {
-        let is_link = matches!(action, Action::Link(_));
+        let is_link = matches!(
+            action,
+            Action::Link(_)
+                | Action::Organization(OrganizationCommand::Change { change: Change::Invite { .. }, .. })
+        );
         let has_reader = action.each().iter().any(|action| reader_of(action).is_some());
         (self.way_back.is_some() && is_link) || (self.language.is_some() && (is_link || has_reader))
     }

@@ -20,8 +20,9 @@ fn realm() -> String {
         "members": [member("ann"), member("cleo"), member("gone")],
     });
     let globex = json!({"name": "globex", "members": [member("cleo")]});
+    let namesake = json!({"name": "Other", "alias": "acme.inc", "members": [member("ann")]});
     let initech = json!({"name": "initech", "enabled": false, "members": [member("ann")]});
-    json!({"realm": "shop", "users": [ann, user("cleo")], "organizations": [acme, globex, initech]})
+    json!({"realm": "shop", "users": [ann, user("cleo")], "organizations": [acme, globex, namesake, initech]})
         .to_string()
 }
 
@@ -51,7 +52,12 @@ async fn a_realm_brings_its_organizations_with_domains_and_members() {
         assert_eq!(list(&world, &account, path, field).await, expected, "{path}");
     }
     let report = account.report(&world, &import).await;
-    for line in ["1 slug_changed Acme_Inc", "1 organization_left_out gone", "1 protection_lost initech"] {
+    for line in [
+        "1 slug_changed Acme_Inc",
+        "1 organization_left_out gone",
+        "1 organization_left_out acme.inc",
+        "1 protection_lost initech",
+    ] {
         assert!(report.iter().any(|one| one == line), "{line}: {report:?}");
     }
 }

@@ -41,7 +41,7 @@ async fn a_client_sees_only_its_own_members_and_groups() {
         fails(of_acme.ask("DELETE", path).await, 404, "");
     }
     fails(of_acme.send("POST", "/Users", &json!({"userName": address})).await, 400, "invalidValue");
-    world.get(1, &format!("/v1/accounts/{}/users", account.id)).by(&acme.key).await.is(401);
+    world.get(1, format!("/v1/accounts/{}/users", account.id)).by(&acme.key).await.is(401);
 }
 
 #[tokio::test]

@@ -107,3 +107,23 @@ async fn a_sign_up_survives_the_link_in_this_browser_and_in_another() {
         assert_eq!(product.signed_in_to(&tab).await, name);
     }
 }
+
+#[tokio::test]
+async fn an_invitation_leads_to_the_application_that_it_names() {
+    const OTHER_HOME: &str = "https://projects.stories.test/";
+    let post = Post::new();
+    let product = open_product(&post, required()).await;
+    let callback = format!("{OTHER_HOME}callback");
+    let projects = json!({"id": "projects", "name": "Projects", "redirect_uris": [callback], "organizations": "required"});
+    product.send("POST", "/clients", projects).await.is(201);
+
+    let email = address("named");
+    let invitation = json!({"emails": [email], "application": "projects"});
+    product.send("POST", "/organizations/globex/invitations", invitation).await.is(201);
+
+    let letter = post.letter(&email, "Your invitation").await;
+    assert!(letter.text.contains("Projects"), "{}", letter.text);
+    let mut tab = Tab::new(&post);
+    tab.open(&link_in(&letter)).await.submit(&[("new", PASSWORD)]).await;
+    assert_eq!(tab.way_on(), OTHER_HOME);
+}

@@ -258,7 +258,7 @@ async fn a_confined_session_gives_consent() {
     assert_eq!(customer.product.signed_in_to(&tab).await, "acme");
 }
 
-/// bike_index#4101.
+/// `bike_index#4101`.
 #[tokio::test]
 async fn a_provider_cannot_assert_another_customers_user() {
     let customer = Customer::new(required()).await;

@@ -56,6 +56,8 @@ impl Contents<'_> {
         let (rows, account, id, principal) = (self.rows, self.account, user.id, Principal::User(user.id));
         let mut identities: Vec<item::Identity> = identity::of_user(rows, account, id)?
             .into_iter()
+            // No import can create an organization's provider first.
+            .filter(|(_, provider)| provider.id.organization().is_none())
             .map(|(identity, provider)| item::Identity {
                 provider: provider.id.as_str().to_owned(),
                 subject: identity.subject,

@@ -1,6 +1,6 @@
 //! Turns organizations and their members into records.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use conclave_import::{Membership, Organization, Position};
 use sha2::{Digest, Sha256};
@@ -20,6 +20,7 @@ use crate::domain::{GroupId, Label, Rejection, Timestamp, level};
 pub(super) struct Organizations {
     /// By the ID at the source.
     ids: BTreeMap<String, GroupId>,
+    slugs: BTreeSet<String>,
     pub(super) definitions: Batches,
     /// They follow the users, and precede the bindings.
     pub(super) members: Batches,
@@ -47,6 +48,18 @@ impl Screen<'_> {
                 return Ok(());
             }
         };
+        let holder = organization::find_by_slug(&self.app.cluster.view(), self.account, new.slug.as_str())?;
+        if holder.is_some_and(|row| row.value.id != new.id)
+            || !self.organizations.slugs.insert(new.slug.to_string())
+        {
+            self.warn(
+                position,
+                LEFT_OUT,
+                alias,
+                format!("It is left out: another organization has the slug `{}`.", new.slug),
+            );
+            return Ok(());
+        }
         if new.slug.as_str() != alias {
             self.warn(position, "slug_changed", alias, format!("Its slug here is `{}`.", new.slug));
         }

@@ -369,6 +369,7 @@ mod tests {
             authenticated_at,
             assurance,
             within_reach,
+            confinement: None,
             lacks_factor: false,
             needs_provider: false,
             needs_directory: false,

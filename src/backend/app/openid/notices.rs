@@ -326,7 +326,7 @@ impl App {
         let now = self.now(view);
         let date = self.ahead(view).date(now).seconds();
         let subject =
-            Subject { view, account, principal: &Principal::User(target.user) }.identify_at(&client.id)?;
+            Subject::new(view, account, &Principal::User(target.user), None).identify_at(&client.id)?;
         let claims = json!({
             "iss": issuer, "aud": client.id.as_str(), "sub": subject, "sid": target.browser,
             "iat": date, "exp": date + TOKEN_SECS, "jti": Mint::random().jti()?,

@@ -101,7 +101,7 @@ pub(super) fn set_within(
     Ok(is_changed)
 }
 
-/// Replaces the roles on offer. Others are the account's decision, and stay.
+/// A role that is not on offer can be kept or removed, but not added.
 pub(super) fn replace(
     context: &mut Context<'_>,
     of: (GroupId, Grantee),
@@ -110,8 +110,8 @@ pub(super) fn replace(
     let held = bound_to(context.rows, context.account, of, context.at)?;
     check_offered(context.rows, context.account, wanted, &held)?;
 
-    let offered = offered_roles(context.rows, context.account)?;
-    set_within(context, of, &offered, wanted)
+    let scope: BTreeSet<_> = held.into_iter().chain(wanted.iter().cloned()).collect();
+    set_within(context, of, &Vec::from_iter(scope), wanted)
 }
 
 fn check_ordinary(

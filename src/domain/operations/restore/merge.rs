@@ -290,9 +290,9 @@ impl Merge<'_> {
         let known_keys = versions.keys().filter(|_| is_known).filter_map(|key| key.get(prefix.len()..));
         let exemptions = Exemptions::of_page(self.now, self.account, table.tag, known_keys)?;
         let has_removals = is_known && kept_out::has_any(self.now, self.account);
-        let organizations =
-            Some(organization::restore::Sides { now: self.now, backup: self.backup, account: self.account })
-                .filter(|_| is_known && organization::has_any(self.backup, self.account));
+        let organizations = (is_known && organization::has_any(self.backup, self.account)).then_some(
+            organization::restore::Sides { now: self.now, backup: self.backup, account: self.account },
+        );
         let mut dropped_tokens = DroppedTokens::new(self.now, self.backup, self.account, self.at);
         let records_rights = ChangedRights::are_recorded(self.now, mode)?;
         let mut rights = Vec::new();

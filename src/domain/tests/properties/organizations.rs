@@ -256,14 +256,14 @@ impl History {
 
     fn attempt(&mut self, attempt: &Attempt) {
         match attempt {
-            Attempt::Administer(by, customer, request) => self.administer(by, *customer, request),
-            Attempt::Misuse(by, misuse, whom) => self.misuse(by, *misuse, whom),
+            Attempt::Administer(by, customer, request) => self.administer(*by, *customer, request),
+            Attempt::Misuse(by, misuse, whom) => self.misuse(*by, *misuse, whom),
             Attempt::Assert { subject, address } => {
                 self.browsers_of_acme.extend(self.world.sign_in_at(ACME, subject, address));
             }
             Attempt::OpenApplication(by, customer) => {
                 // With her password, the administrator is an ordinary user.
-                if let Some(browser) = self.confined_browser(by) {
+                if let Some(browser) = self.confined_browser(*by) {
                     let opened = self.world.open_application(&browser, *customer);
                     self.applications_of_acme.extend(opened.iter().map(|id| (*id, *customer)));
                     self.applications_in.extend(opened.iter().map(|id| (*id, ACME, user_of(&browser))));
@@ -273,12 +273,12 @@ impl History {
         }
     }
 
-    fn confined_browser(&self, by: &Index) -> Option<Actor> {
+    fn confined_browser(&self, by: Index) -> Option<Actor> {
         let confined = &self.browsers_of_acme[1..];
         (!confined.is_empty()).then(|| by.get(confined).clone())
     }
 
-    fn administer(&mut self, by: &Index, customer: Customer, request: &Request) {
+    fn administer(&mut self, by: Index, customer: Customer, request: &Request) {
         let is_by_administrator = by.index(3) > 0;
         let browser =
             if is_by_administrator { &self.browsers_of_acme[0] } else { by.get(&self.browsers_of_acme) };
@@ -329,7 +329,7 @@ impl History {
         }]
     }
 
-    fn misuse(&mut self, by: &Index, misuse: Misuse, address: Address) {
+    fn misuse(&mut self, by: Index, misuse: Misuse, address: Address) {
         let Some(browser) = self.confined_browser(by) else { return };
         let user = user_of(&browser);
         let principal = Principal::User(user);

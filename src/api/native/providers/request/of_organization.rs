@@ -124,7 +124,7 @@ fn check_domains(
     sent.sort();
 
     let verified = domains::list_verified(rows, account, organization)?;
-    if verified.iter().map(|name| name.as_str()).eq(sent.iter().map(String::as_str)) {
+    if verified.iter().map(crate::domain::Label::as_str).eq(sent.iter().map(String::as_str)) {
         return Ok(());
     }
     Err(Rejection::invalid("domains", "these are always the verified domains of the organization"))

@@ -23,8 +23,8 @@ use crate::slug::Slug;
 use crate::tests::growth::count_rows;
 use crate::user::UserStatus;
 use crate::{
-    Action, Actor, GroupId, Lifetime, PasswordHash, Permission, Principal, Rejection, SessionId, UserId,
-    purge,
+    Action, Actor, GroupId, Lifetime, PasswordHash, Permission, Principal, Rejection, Reply, SessionId,
+    UserId, purge,
 };
 
 fn invite(address: &str) -> Change {
@@ -39,18 +39,18 @@ fn create_by_scim(world: &mut World, address: &str) -> UserId {
 
 #[test]
 fn each_way_of_leaving_ends_that_access_at_once_and_no_other() {
-    type Leave = fn(&mut World, UserId);
+    type Leave = fn(&mut World, UserId) -> Result<Reply, Rejection>;
     let ways: [(&str, Leave); 4] = [
-        ("removed", |world, user| drop(world.run(Change::RemoveMember { user }.to(ACME.id())).unwrap())),
-        ("SCIM", |world, user| drop(world.provision(ACME, Provision::DeleteUser { user }).unwrap())),
-        ("deleted", |world, _| drop(world.run(Change::Delete.to(ACME.id())).unwrap())),
+        ("removed", |world, user| world.run(Change::RemoveMember { user }.to(ACME.id()))),
+        ("SCIM", |world, user| world.provision(ACME, Provision::DeleteUser { user })),
+        ("deleted", |world, _| world.run(Change::Delete.to(ACME.id()))),
         ("end date", |world, user| {
             let (member, expires_at) = (Principal::User(user), Some(world.now.plus(Lifetime::from_secs(1))));
             world
                 .run(Action::EndDate(EndDateCommand::AddMember { group: ACME.id(), member, expires_at }))
                 .unwrap();
             world.now = world.now.plus(Lifetime::from_secs(2));
-            world.run(Action::EndDate(EndDateCommand::Expire { principals: vec![member] })).unwrap();
+            world.run(Action::EndDate(EndDateCommand::Expire { principals: vec![member] }))
         }),
     ];
 
@@ -63,7 +63,7 @@ fn each_way_of_leaving_ends_that_access_at_once_and_no_other() {
         let sessions = [ACME, GLOBEX].map(|one| world.open_application(&browser, Some(one)).unwrap());
         assert!(world.may_edit(user, &ACME.document()));
 
-        leave(&mut world, user);
+        leave(&mut world, user).unwrap();
 
         for _ in 0..2 {
             assert_eq!(sessions.map(|id| world.is_live(id)), [false, true], "{way}");
@@ -353,6 +353,21 @@ fn a_user_founds_a_limited_number_of_organizations() {
 
         assert_eq!(result.is_ok(), number < MAX_FOUNDED, "{result:?}");
         assert_eq!(members::is_administrator(&world.rows, account(), id, id_of(STRANGER)), result.is_ok());
+    }
+}
+
+#[test]
+fn a_role_that_is_no_longer_on_offer_can_be_kept_and_removed_but_not_added() {
+    let mut world = World::new();
+    let (ann, user) = (world.sign_in(ANN).unwrap(), id_of(CONSULTANT));
+    world.run(Action::Organization(OrganizationCommand::SetOfferedRoles { roles: Vec::new() })).unwrap();
+
+    for (roles, is_accepted, may_edit) in
+        [(&["editor"][..], true, true), (&[], true, false), (&["editor"], false, false)]
+    {
+        let result =
+            world.execute(&ann, Change::SetMember { user, grant: grant(roles, false) }.to(ACME.id()));
+        assert_eq!((result.is_ok(), world.may_edit(user, &ACME.document())), (is_accepted, may_edit));
     }
 }
 

@@ -7,11 +7,13 @@ use crate::account::NewAccount;
 use crate::binding::{BindingCommand, BindingKey, Grantee, Target};
 use crate::decision::{self, Facts, Question};
 use crate::directory::{ExternalName, Provision, UserState};
+use crate::federation::options::ProviderOptions;
 use crate::federation::sign_in::{ProviderProof, Step, Wanted};
 use crate::federation::{
     AssertedEmail, Assertion, FederationCommand, NewProvider, OAuthChanges, OAuthKind, ProtocolChanges,
     ProviderChanges, ProviderId, ProviderKind, ProviderRef, ProviderUrl,
 };
+use crate::import::report::Position;
 use crate::import::{EmailState, Entry, ImportCommand, ImportedMember, ImportedUser, Record, Supplement};
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::mail::outbox::MailCommand;
@@ -32,6 +34,7 @@ use crate::session::{self, NewRefresh, NewSession, Proof, TokenProfile};
 use crate::slug::Slug;
 use crate::testing::MemoryRows;
 use crate::tests::growth::trial::JOBS;
+use crate::user::attributes::Attributes;
 use crate::user::{self, NewUser};
 use crate::{
     AccountId, Action, Actor, ApiKeyId, Command, Email, GroupId, ImportId, Label, Lifetime, Origin,
@@ -107,7 +110,7 @@ pub(super) fn describe_user(address: &str, active: Option<bool>) -> UserState {
         email: Some(email(address)),
         first_name: Some(label("From SCIM")),
         last_name: None,
-        attributes: user::attributes::Attributes::default(),
+        attributes: Attributes::default(),
         active,
         password: None,
     }
@@ -155,7 +158,7 @@ impl Customer {
         let new = Box::new(NewProvider { id, uid, kind: ProviderKind::OAuth(OAuthKind::Oidc), settings });
         let roles = RoleMapping { claim: label("groups"), map: [(label("staff"), role("editor"))].into() };
 
-        Change::CreateProvider { new, options: Default::default(), roles: Some(roles) }
+        Change::CreateProvider { new, options: ProviderOptions::default(), roles: Some(roles) }
     }
 
     pub(super) fn create_directory(self) -> Change {
@@ -313,9 +316,10 @@ impl World {
             expires_at: None,
         };
         let entries = [Entry::User(Box::new(user)), Entry::Supplement(Supplement::Member(member))];
-        let records = entries.map(|entry| Record { position: Default::default(), entry }).into();
+        let records = entries.map(|entry| Record { position: Position::default(), entry }).into();
 
-        let start = ImportCommand::Start { import, plan: Box::new(imports::plan(Default::default())) };
+        let start =
+            ImportCommand::Start { import, plan: Box::new(imports::plan(crate::import::Mode::default())) };
         if self.execute(&staff, Action::Import(start)).is_ok() {
             self.run(Action::Import(ImportCommand::Step { import, number: 0, records })).unwrap();
             drop(self.execute(&staff, Action::Import(ImportCommand::Stop { import })));
@@ -366,10 +370,11 @@ impl World {
     }
 
     fn open_browser(&mut self, opening: Action) -> Result<Actor, Rejection> {
-        match self.execute(&Actor::Anonymous, opening)? {
-            Reply::SessionOpened { principal, session, .. } => Ok(Actor::SignedIn { principal, session }),
-            _ => Err(Rejection::BadCredentials),
-        }
+        let Reply::SessionOpened { principal, session, .. } = self.execute(&Actor::Anonymous, opening)?
+        else {
+            return Err(Rejection::BadCredentials);
+        };
+        Ok(Actor::SignedIn { principal, session })
     }
 
     fn create_account(&mut self) {
@@ -446,7 +451,7 @@ impl World {
             Action::Resource(ResourceCommand::Set {
                 resource: customer.document(),
                 parents,
-                attributes: Default::default(),
+                attributes: Attributes::default(),
             }),
         ] {
             self.run(action).unwrap();
