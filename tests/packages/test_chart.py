@@ -168,7 +168,8 @@ class Chart(unittest.TestCase):
 
     def test_the_ingress_has_all_routes_but_the_internal_ones(self):
         files = [file for crate in ("src/api", "src/console") for file in (PROJECT / crate).rglob("*.rs")]
-        code = "".join(file.read_text() for file in files)
+        # The paths of `pages!` are below that of an organization.
+        code = re.sub(r"\bpages!\(.*", "", "".join(file.read_text() for file in files))
         routes = set(re.findall(r'\b(?:GET|POST|PUT|PATCH|DELETE),?\s+"(/[^/"]*)', code))
         routes |= set(re.findall(r'^    "(/[^"]+)",$', (PROJECT / "src/api/openid/root.rs").read_text(), re.MULTILINE))
         routes |= set(re.findall(r'PREFIX: &str = "(/[^/"]+)"', (PROJECT / "src/api/forward_auth/mod.rs").read_text()))

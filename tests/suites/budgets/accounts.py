@@ -78,6 +78,7 @@ class LargeAccount(Account):
         self.nest_groups()
         self.create_applications()
         self.connect_other_systems(mock)
+        self.create_organization(mock)
         self.import_users()
         self.add_realm_issuer()
         self.call("PATCH", "/settings", {"status_lists": True})
@@ -145,6 +146,18 @@ class LargeAccount(Account):
         self.names["network"] = self.call("PUT", "/networks/office", {"ranges": ["127.0.0.1"]})["name"]
         policy = {"applications": "all", "outside": ["office"], "require": "aal2"}
         self.names["policy"] = self.call("PUT", "/access-policies/remote", policy)["name"]
+
+    def create_organization(self, mock: str) -> None:
+        """Its provider has the same ID as the account's."""
+        self.names["organization"] = self.call("POST", "/organizations", {"slug": "acme", "name": "Acme"})["slug"]
+        self.call("PUT", "/organizations/acme/members/dev", {"administrator": True})
+        self.call("POST", "/organizations/acme/domains", {"domain": "acme.example"})
+        self.call("POST", "/organizations/acme/domains/acme.example/verify", {"skip_dns": True})
+
+        provider = {"id": "corp", "kind": "oidc", "name": "Corp", "issuer": mock, "client_id": "conclave", "client_secret": "secret"}
+        self.call("POST", "/organizations/acme/identity-providers", provider)
+        directory = self.call("POST", "/organizations/acme/directories", {"name": "hr"})
+        self.names_in_organization = {"directory": directory["id"], "key": directory["key_id"], "domain": "acme.example"}
 
     def import_users(self) -> None:
         """No email address is valid, so the report has a line for each."""

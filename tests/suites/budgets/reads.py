@@ -135,6 +135,8 @@ def fill_pattern(pattern: str, account: LargeAccount) -> list[str]:
     names |= {"user_id": names["user"], "list": find_status_list(account.member)}
     if pattern.startswith("/scim/"):
         names["id"] = account.inner_group if "/Groups" in pattern else names["user"]
+    elif "/organizations/" in pattern:
+        names |= account.names_in_organization | {"vendor": "okta", "protocol": "oidc"}
     elif pattern.startswith("/console/cluster/"):
         names["id"] = account.id
     elif pattern.startswith("/api/"):
