@@ -77,8 +77,7 @@ async fn each_saml_assertion_has_the_chosen_organization() {
 #[tokio::test]
 async fn a_site_behind_a_proxy_cannot_use_organizations() {
     let product = Product::new(json!({})).await;
-    let wiki =
-        json!({"id": "wiki", "name": "Wiki", "organizations": "optional", "proxy": {"origins": [WIKI]}});
+    let wiki = json!({"id": "wiki", "name": "Wiki", "access": {"everyone": true}, "organizations": "optional", "proxy": {"origins": [WIKI]}});
 
     assert_eq!(product.send("POST", "/clients", wiki).await.is(400).json["field"], "organizations");
 }

@@ -362,11 +362,13 @@ async fn a_token_from_the_provider_has_nothing_that_the_user_holds_in_the_accoun
     let claims_of_client =
         json!([{"name": "mapped", "from": "roles"}, {"name": "staff", "value": true, "if_role": "support"}]);
     let scopes = ["openid", "roles", "tickets:read"];
-    let settings = json!({"organizations": "optional", "scopes": scopes, "claims": claims_of_client});
+    let settings = json!({"organizations": "optional", "scopes": scopes});
     let customer = Customer::new(settings).await;
     let product = &customer.product;
     product.send("POST", "/roles", json!({"name": "support", "permissions": ["tickets:read"]})).await.is(201);
     product.account.ask(&product.client, 0, "PUT", "/users/carla/roles/support").await.is(200);
+    let client = format!("/clients/{}", product.application.id);
+    product.send("PATCH", &client, json!({"claims": claims_of_client})).await.is(200);
     let scope = scopes.join(" ");
     let request = [("organization", "acme"), ("scope", scope.as_str())];
 

@@ -225,6 +225,7 @@ pub(crate) fn enrol(
     new: &NewFactor,
     user: &User,
     own: Option<SessionId>,
+    is_confined: bool,
 ) -> Result<(), Rejection> {
     let (account, at, whose) = (context.account, context.at, user.id);
     let is_over =
@@ -234,7 +235,10 @@ pub(crate) fn enrol(
         return Err(Rejection::BadCredentials);
     }
     check_new(context, whose, new.factor)?;
-    if takes_mail_code(context.rows, account, user, (new.first, new.proven_at), context.address, at)? {
+    // Whoever runs an organization's provider can sign in as its users.
+    if takes_mail_code(context.rows, account, user, (new.first, new.proven_at), context.address, at)?
+        || is_confined
+    {
         mail::sign_in::use_any_code(context, whose, new.mail.ok_or(Rejection::AddressUnproven)?)?;
     }
     if matches!(new.first, First::Provider | First::Ldap) {

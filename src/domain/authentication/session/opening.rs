@@ -149,7 +149,7 @@ fn hold_back(
         // Here the answer reveals nothing: the client has just created the factor itself.
         Proof::NewFactor(_) if refused.is_some() => Ok(refused),
         Proof::Factors(shown) => factor::prove(context, shown, user.epoch).map(|()| None),
-        Proof::NewFactor(new) => factor::enrol(context, new, user, browser).map(|()| None),
+        Proof::NewFactor(new) => factor::enrol(context, new, user, browser, false).map(|()| None),
         Proof::Password { .. }
         | Proof::PasswordAndMore { .. }
         | Proof::ApiKey { .. }

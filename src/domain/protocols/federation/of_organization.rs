@@ -5,9 +5,7 @@ use super::assertion::Assertion;
 use super::link::{self, Decision, Denial};
 use super::provider::Provider;
 use crate::organization::{self, domains, members, sso};
-use crate::session::NewFactor;
-use crate::user::User;
-use crate::{AccountId, Context, GroupId, Read, Rejection, UserId, factor, mail, openid};
+use crate::{AccountId, Context, GroupId, Read, Rejection, UserId, mail, openid};
 
 /// Rejects an assertion about an address outside the domains that the organization has now, even for a linked identity.
 pub(super) fn check_domain(
@@ -60,17 +58,4 @@ pub(super) fn check_may_enrol(
     } else {
         Err(Denial::OwnSignInNeeded.into())
     }
-}
-
-/// Uses the code from an email, unless adding the factor will.
-pub(super) fn use_email_code(
-    context: &mut Context<'_>,
-    new: &NewFactor,
-    user: &User,
-) -> Result<(), Rejection> {
-    let (first, now) = ((new.first, new.proven_at), context.at);
-    if factor::takes_mail_code(context.rows, context.account, user, first, context.address, now)? {
-        return Ok(());
-    }
-    mail::sign_in::use_any_code(context, user.id, new.mail.ok_or(Rejection::AddressUnproven)?)
 }

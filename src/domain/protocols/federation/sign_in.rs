@@ -148,10 +148,7 @@ pub(crate) fn admit(
         Step::NewFactor(new) => {
             let user = continuing(context, decision, new.user, new.first)?;
             check_may_enrol_at(context, &provider, user.id)?;
-            if provider.id.organization().is_some() {
-                of_organization::use_email_code(context, new, &user)?;
-            }
-            factor::enrol(context, new, &user, browser)?;
+            factor::enrol(context, new, &user, browser, provider.id.organization().is_some())?;
             user.id
         }
     };
