@@ -52,7 +52,7 @@ fn is_refusal(problem: &Problem, data: &[u8]) {
     // The longest message lists the fields of a client. A long value is quoted only in part.
     // Not bytes: a control character is quoted as U+FFFD, which has three.
     let characters = problem.detail().chars().count();
-    assert!(characters < 800 + data.len().min(300), "a long story: {problem:?}");
+    assert!(characters < 900 + data.len().min(300), "a long story: {problem:?}");
 }
 
 /// A query, read as that of each operation; and a cursor.

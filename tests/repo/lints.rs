@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use crate::root;
 
 /// Where a comparison may stand that looks like one of a secret: file, what the line holds, why.
-const COMPARED: [(&str, &str, &str); 23] = [
+const COMPARED: [(&str, &str, &str); 25] = [
     ("auth/cache.rs", "entry.token", "keyed hashes of whole tokens, which nobody can steer"),
     ("domain/governance/audit/", "", "the chain is shown to its readers"),
     ("cli/audit/verify.rs", "", "the chain is shown to its readers"),
@@ -22,6 +22,8 @@ const COMPARED: [(&str, &str, &str); 23] = [
     ),
     ("domain/operations/restore/merge.rs", "hash", "digests, both of them from rows"),
     ("domain/identity/user/events.rs", "before.password != after.password", "hashes, both of them from rows"),
+    ("organization/scim.rs", "own.hash == *key", "the index has found the client by this hash already"),
+    ("organization/domains.rs", "token", "it is published in the DNS"),
     ("domain/tests/properties", "", "tests of the rules"),
     ("dev/", "", "a machine's own files"),
     ("cli/keys.rs", "data_keys + done.secrets == 0", "numbers"),

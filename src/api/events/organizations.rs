@@ -82,7 +82,8 @@ const EVENTS: &[Event] = &[
         .failed("The domain {domain} of {the organization} was suspended, because its TXT record is missing"),
     Event::new("organization.update", "Organization changed", "building")
         .target("organization/ID require=aal2")
-        .done("{actor} changed {the organization}: {settings} | {actor} changed {the organization}"),
+        .done("{actor} changed {the organization}: {settings} | {actor} changed {the organization}")
+        .changes(),
     Event::new("organization.update-group", "Group of an organization changed", "group")
         .target("organization/ID group/ID")
         .done("{actor} changed {the group} in {the organization}"),

@@ -18,8 +18,6 @@ pub(super) async fn call_all(account: &Account) {
         "withhold_scopes": true,
         "revoke_on_lost_claims": true,
         "keeps_no_accounts": true,
-        "organizations": "optional",
-        "organization_sign_up": true,
         "recipe": "gitea",
         "contact_url": "mailto:it@example.com",
         "redirect_prefixes": ["https://wiki.stories.test/app/"],
@@ -57,5 +55,13 @@ pub(super) async fn call_all(account: &Account) {
     let changed = applications.change_options(&id, &changes).await.unwrap().value;
     assert_eq!((changed.shared_groups, changed.access), (changes.shared_groups, options.access));
     assert_eq!(applications.remove_options(&id, &["claims"]).await.unwrap().value.claims, None);
+    applications.delete(&id).await.unwrap();
+
+    // A site behind a proxy cannot have these.
+    let for_customers = json!({"organizations": "optional", "organization_sign_up": true});
+    let options: ApplicationOptions = serde_json::from_value(for_customers).unwrap();
+    let id = applications.create_with(&new, &options).await.unwrap().value.application.id;
+    let stored = applications.options(&id).await.unwrap().value;
+    assert_eq!((stored.organizations, stored.organization_sign_up), (options.organizations, Some(true)));
     applications.delete(&id).await.unwrap();
 }
