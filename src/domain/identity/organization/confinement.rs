@@ -7,6 +7,7 @@ use crate::authority::Caller;
 use crate::factor::{self, FactorCommand};
 use crate::mail::link::LinkCommand;
 use crate::openid::OpenIdCommand;
+use crate::openid::session::Factor;
 use crate::{AccountId, Action, Context, GroupId, Principal, Read, Rejection, SessionId, openid};
 
 /// The rejection of such a session outside its organization.
@@ -55,10 +56,19 @@ pub(crate) fn check_new_factor(context: &Context<'_>, action: &Action) -> Result
         return Ok(());
     };
 
-    if adds_factor(command) && access::confinement(rows, account, *session)?.is_some() {
-        factor::check_email_code(rows, account, (*user, *session), context.at)?;
+    if !adds_factor(command) || access::confinement(rows, account, *session)?.is_none() {
+        return Ok(());
     }
-    Ok(())
+
+    // A first factor that was added during the sign-in has used the code, and its recovery codes follow.
+    let is_own =
+        |one: &Factor| matches!(one, Factor::Totp | Factor::Sms | Factor::Passkey | Factor::SecurityKey);
+    if matches!(command, FactorCommand::NewRecoveryCodes { .. })
+        && openid::session::factors(rows, account, *session)?.iter().any(is_own)
+    {
+        return Ok(());
+    }
+    factor::check_email_code(rows, account, (*user, *session), context.at)
 }
 
 const fn adds_factor(command: &FactorCommand) -> bool {

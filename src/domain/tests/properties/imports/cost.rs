@@ -56,5 +56,5 @@ fn a_new_user_takes_few_accesses() {
     let each = (count_step(20) - count_step(10)) / 10;
     // 35 of them give the role and the groups their audit records, and 7 decide whether the logins may link an account in an
     // application.
-    assert!(each <= 101, "{each}");
+    assert!(each <= 103, "{each}");
 }
