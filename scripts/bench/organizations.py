@@ -91,7 +91,8 @@ def organizations(bench: Any) -> None:
     with ExitStack() as stack:
         few, many = (Product(stack.enter_context(Cluster(bench, bench.port + offset, 1, **ADMIN, **CHEAP))) for offset in (0, 10))
         few.add_organizations(FEW)
-        table.add("memory of an organization", ratio=many.add_organizations(MANY), unit="bytes")
+        # Acme is one of them, and the default is the most that an account may have.
+        table.add("memory of an organization", ratio=many.add_organizations(MANY - 1), unit="bytes")
         table.add("memory of a domain with a provider", ratio=many.add_providers(MANY // WITH_PROVIDER), unit="bytes")
 
         of_few, of_many = few.build_requests(), many.build_requests()
