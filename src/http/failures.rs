@@ -109,6 +109,7 @@ impl From<Failure> for Problem {
                 "The directory or identity provider that verifies this sign-in is unavailable. Try again later.",
                 5,
             ),
+            Failure::DnsUnavailable => Self::unavailable("dns_unavailable", "The DNS did not respond. Try again later.", 5),
             Failure::SmsNotSent(_) => sms_not_sent(
                 "request a new code in 30 seconds, or use another factor. Earlier SMS codes are no longer valid",
             ),

@@ -14,11 +14,13 @@ pub struct Browser {
     pub asked: usize,
     /// What a proxy in front of the nodes reports.
     pub address: Option<&'static str>,
+    /// The header `Sec-Fetch-Site`.
+    pub site: Option<&'static str>,
 }
 
 impl Browser {
     pub fn new(client: &Client) -> Self {
-        Self { client: client.clone(), cookies: BTreeMap::new(), asked: 0, address: None }
+        Self { client: client.clone(), cookies: BTreeMap::new(), asked: 0, address: None, site: None }
     }
 
     /// The cookies that it sends.
@@ -37,6 +39,9 @@ impl Browser {
         let mut ask = self.client.ask(self.asked, method, path).header("cookie", &self.cookies());
         if let Some(address) = self.address {
             ask = ask.header("x-forwarded-for", address);
+        }
+        if let Some(site) = self.site {
+            ask = ask.header("sec-fetch-site", site);
         }
         if method == "POST" {
             ask = posted(ask, form).header("origin", OPENID_BASE);

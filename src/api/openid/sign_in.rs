@@ -415,6 +415,7 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         | Failure::ExpiryPending
         | Failure::NotReady
         | Failure::IssuerUnavailable(_)
+        | Failure::DnsUnavailable
         | Failure::SourceUnavailable => refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1)),
         // The API explains these to its clients in full; a page cannot help with them.
         Failure::Rejected(_)

@@ -169,6 +169,7 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::Revision(_)
         | Failure::NotReady
         | Failure::SourceUnavailable
+        | Failure::DnsUnavailable
         | Failure::IssuerUnavailable(_)
         | Failure::SmsNotSent(_)
         | Failure::Upgrading(_)

@@ -92,6 +92,9 @@ pub enum Failure {
     /// The password source or an LDAP server of the account gave no usable response. This is no failed attempt of the user.
     #[error("the password source is unavailable")]
     SourceUnavailable,
+    /// No DNS server has answered the lookup of a domain's record.
+    #[error("the DNS did not respond")]
+    DnsUnavailable,
     /// The SMS gateway did not accept a message. The reason is for administrators only.
     #[error("the SMS was not sent")]
     SmsNotSent(String),

@@ -120,7 +120,7 @@ pub(super) async fn verify(context: &Context<'_>) -> Answer {
 
     let mut template = DomainsPage::new(context)?;
     if let Some(row) = template.domains.iter_mut().find(|row| row.name == domain.name.as_str()) {
-        let is_unanswered = matches!(failure, Failure::Busy { .. });
+        let is_unanswered = matches!(failure, Failure::DnsUnavailable | Failure::Busy { .. });
         row.error = Some(if is_unanswered {
             context.t.dns_unavailable.to_owned()
         } else {

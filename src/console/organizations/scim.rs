@@ -8,6 +8,7 @@ use super::view::Tab;
 use crate::api::Answer;
 use crate::api::call::bad_id;
 use crate::directories::WARN_BEFORE;
+use crate::domain::directory::activity;
 use crate::domain::organization::scim::{self, Directory};
 use crate::domain::organization::{Change, domains, groups};
 use crate::domain::{ApiKeyId, GroupId, Label, RoleName};
@@ -40,6 +41,8 @@ struct ClientRow {
     /// The class and the text of the status.
     tone: &'static str,
     status: &'static str,
+    last_request: Option<Moment>,
+    last_error: Option<(Moment, String)>,
     keys: Vec<KeyRow>,
 }
 
@@ -56,23 +59,29 @@ struct GroupRow {
 }
 
 impl ClientRow {
-    fn new(context: &Context<'_>, directory: &Directory) -> Self {
+    fn new(context: &Context<'_>, directory: &Directory) -> Result<Self, Problem> {
         let t = context.t;
         let now = context.page.now();
         let moment = |at| Moment::new(at, now);
 
         let valid = || directory.keys.iter().filter(|key| now < key.expires_at);
+        let activity = activity::of(&context.rows, context.account, directory.id)?;
         let (tone, status) = match valid().map(|key| key.expires_at).max() {
             None => ("bad", t.no_key),
             Some(last) if last <= now.plus(WARN_BEFORE) => ("warn", t.key_expires_soon),
+            Some(_) if activity.is_none() => ("off", t.no_requests),
             Some(_) => ("", t.active),
         };
 
-        Self {
+        Ok(Self {
             url: format!("{}/{}", context.url(Tab::Scim), directory.id),
             name: directory.name.to_string(),
             tone,
             status,
+            last_request: activity.as_ref().map(|activity| moment(activity.last_request)),
+            last_error: activity
+                .and_then(|activity| activity.last_error)
+                .map(|(at, text)| (moment(at), text)),
             keys: valid()
                 .map(|key| KeyRow {
                     id: key.id,
@@ -80,7 +89,7 @@ impl ClientRow {
                     expires: moment(key.expires_at),
                 })
                 .collect(),
-        }
+        })
     }
 }
 
@@ -110,7 +119,7 @@ fn show(context: &Context<'_>, error: Option<String>) -> Answer {
         url: page.app.directory_url(rows)?,
         has_domain,
         may_add: frame.may_write && has_domain && clients.len() < scim::MAX_DIRECTORIES,
-        clients: clients.iter().map(|client| ClientRow::new(context, client)).collect(),
+        clients: clients.iter().map(|client| ClientRow::new(context, client)).collect::<Result<_, _>>()?,
         groups: group_rows,
     };
     context.show_tab(Tab::Scim, template.error.is_some(), &template)

@@ -8,6 +8,7 @@ mod opening;
 mod refresh;
 mod replaced;
 mod selection;
+pub mod set_aside;
 
 use serde::{Deserialize, Serialize};
 
@@ -479,6 +480,14 @@ pub(crate) fn end(context: &mut Context<'_>, id: SessionId) -> Result<Reply, Rej
     Ok(Reply::Changed(true))
 }
 
+/// [`end`] at a caller's request. A browser that signs out also ends the sessions that it has set aside.
+pub(crate) fn end_for_caller(context: &mut Context<'_>, id: SessionId) -> Result<Reply, Rejection> {
+    if matches!(context.caller, crate::authority::Caller::SignedIn { session, .. } if *session == id) {
+        set_aside::sign_out(context, id)?;
+    }
+    end(context, id)
+}
+
 /// Ends a session, and tells its application even if the system sends the command, as it does for a sweep.
 pub(crate) fn end_and_notify(context: &mut Context<'_>, id: SessionId) -> Result<(), Rejection> {
     if end(context, id)? == Reply::Changed(false) {
@@ -587,6 +596,9 @@ pub(crate) fn prune(
             }
             if tables::SESSION_ORGANIZATION.has(rows, account, id) {
                 remove(rows, tables::SESSION_ORGANIZATION.key(account, id));
+            }
+            if tables::SET_ASIDE_SESSIONS.has(rows, account, id) {
+                remove(rows, tables::SET_ASIDE_SESSIONS.key(account, id));
             }
             if tables::SESSION_TERMS.has(rows, account, id) {
                 remove(rows, tables::SESSION_TERMS.key(account, id));

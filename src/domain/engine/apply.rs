@@ -227,7 +227,7 @@ pub(crate) fn dispatch(context: &mut Context<'_>, action: &Action) -> Result<Rep
         Action::OpenSession(new) => session::open(context, new),
         Action::RefreshSession(rotation) => session::rotate(context, rotation),
         Action::ContinueSession(succession) => session::succeed(context, succession),
-        Action::EndSession { session } => session::end(context, *session),
+        Action::EndSession { session } => session::end_for_caller(context, *session),
         Action::EndSessions { principal, except } => session::end_all(context, principal, *except),
         Action::RotateSigningKey { key, retire_after } => key::rotate(context, key, *retire_after),
         Action::Reseal(new) => reseal::reseal(context, new),

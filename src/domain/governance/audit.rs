@@ -15,6 +15,7 @@
 //! in files: see [`mod@released`] and [`block`].
 
 pub mod block;
+pub mod by_organization;
 mod chain;
 pub mod changes;
 pub mod denials;
@@ -384,8 +385,9 @@ fn write(context: &mut Context<'_>, mut entry: Observation) -> Result<(), Reject
     tables::AUDIT.put(context.rows, context.account, &trail.path(record.sequence), &record)?;
     crate::sign_in::failures::note(context, &record)?;
     crate::access_policy::report::note(context, &record)?;
-    if trail == Trail::Checks {
-        denials::note(context, &record)?;
+    match trail {
+        Trail::Acts => by_organization::note(context, &record)?,
+        Trail::Checks => denials::note(context, &record)?,
     }
     forget(context, trail, &mut head)?;
     tables::AUDIT_HEAD.put(context.rows, context.account, &trail.key(), &head)

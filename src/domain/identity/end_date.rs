@@ -23,7 +23,7 @@ pub(crate) use asserted::{UsedGrants, reveals_grants};
 pub use command::EndDateCommand;
 pub use expiry::{EXPIRED, MAX_PRINCIPALS, list_due};
 pub(crate) use store::{
-    assign, clear, clear_past, forget_expiry, index_all, keep_after_deletion, keep_out, note_work,
+    assign, clear, clear_past, forget_expiry, index_all, keep_after_deletion, keep_out, note_work, set,
 };
 
 use uuid::Uuid;
@@ -149,6 +149,16 @@ pub(crate) fn last_of_user(
 ) -> Result<Option<Timestamp>, Rejection> {
     let kept = tables::KEPT_END_DATE.get(rows, account, &Expiring::User(user).key())?;
     Ok(of_user(rows, account, user)?.or(kept.map(|row| row.value)))
+}
+
+/// The date that has not been applied, also if its user was deleted or its member removed before that.
+pub(crate) fn last_of(
+    rows: &dyn Read,
+    account: AccountId,
+    of: Expiring,
+) -> Result<Option<Timestamp>, Rejection> {
+    let kept = tables::KEPT_END_DATE.get(rows, account, &of.key())?;
+    Ok(of.stored_date(rows, account)?.or(kept.map(|row| row.value)))
 }
 
 /// The end date of a direct membership.

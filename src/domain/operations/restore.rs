@@ -200,8 +200,13 @@ const API_KEY_TABLES: [TableTag; 5] = [
 /// A new cluster keeps these, although the restore of one account takes them from no backup.
 const KEPT_IN_NEW_CLUSTER: [TableTag; 2] = [tables::USED_ASSERTION.tag(), tables::POLICY_REPORT.tag()];
 const API_KEY_INDEXES: [TableTag; 2] = [tables::API_KEY_HASH.tag(), tables::SUBJECT_KEY_HASH.tag()];
-const TRAIL_TABLES: [TableTag; 4] =
-    [tables::AUDIT.tag(), tables::AUDIT_HEAD.tag(), tables::AUDIT_RELEASED.tag(), tables::DENIAL.tag()];
+const TRAIL_TABLES: [TableTag; 5] = [
+    tables::ORGANIZATION_AUDIT.tag(),
+    tables::AUDIT.tag(),
+    tables::AUDIT_HEAD.tag(),
+    tables::AUDIT_RELEASED.tag(),
+    tables::DENIAL.tag(),
+];
 
 /// Deletes the rows that must not exist in a new cluster, and records the restore in the audit trail.
 pub fn renew(

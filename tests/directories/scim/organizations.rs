@@ -68,3 +68,18 @@ async fn a_client_ends_the_membership_of_an_existing_user_and_changes_nothing_el
     account.ask(&world, 1, "GET", &member).await.is(404);
     assert_eq!(account.ask(&world, 1, "GET", &user).await.is(200).json, before);
 }
+
+#[tokio::test]
+async fn the_last_error_of_a_client_is_shown() {
+    let (world, account, _) = provisioned().await;
+    let (acme, directory) = customer(&world, &account).await;
+
+    directory.send("POST", "/Users", &json!({"userName": "ann@elsewhere.test"})).await.is(400);
+
+    let path = format!("/organizations/{}/directories", acme.id);
+    let error = support::harness::eventually("the report", async || {
+        let list = account.ask(&world, 0, "GET", &path).await.is(200);
+        list.items()[0]["last_error"].as_str().map(str::to_owned)
+    });
+    assert!(error.await.contains("verified domain"));
+}

@@ -175,12 +175,7 @@ async fn a_callback_on_two_nodes_at_once_makes_one_user_and_one_session() {
         async || open(&mut stage.browser(), &start).await.ok().filter(|page| page.contains("Mock oidc"));
     let page = support::harness::eventually("the button", has_button).await;
     let back = stage.mock.authorize(&click(&mut browser, &page, "oidc").await.unwrap_err(), person("ann"));
-    let copy = |asked| Browser {
-        client: stage.client.clone(),
-        cookies: browser.cookies.clone(),
-        asked,
-        address: None,
-    };
+    let copy = |asked| Browser { cookies: browser.cookies.clone(), asked, ..Browser::new(&stage.client) };
     let (mut one, mut other, mut late) = (copy(0), copy(1), copy(0));
     let (first, second) = tokio::join!(come_back(&mut one, &back), come_back(&mut other, &back));
     let (first, second) = (stage.id_token(first).await, stage.id_token(second).await);

@@ -159,6 +159,58 @@ async fn a_consultant_in_both_must_sign_in_again() {
 }
 
 #[tokio::test]
+async fn a_provider_ends_no_other_session_of_the_browser_but_a_sign_out_does() {
+    let customer = Customer::new(required()).await;
+    let product = &customer.product;
+    customer.link_and_visit("carla").await;
+    product.send("PATCH", "/organizations/acme", json!({"require_sso": true})).await.is(200);
+
+    for (signs_out, status) in [(true, 400), (false, 200)] {
+        let mut tab = product.sign_in("carla", &[("organization", "globex")]).await;
+        let in_globex = product.redeem(&tab).await.text("refresh_token");
+        tab.open(&product.application.request(&[("organization", "acme")])).await;
+        customer.answer(&mut tab, person("carla")).await;
+        assert_eq!(product.signed_in_to(&tab).await, "acme");
+
+        if signs_out {
+            tab.open(&format!("{}/logout", product.application.issuer))
+                .await
+                .submit(&[("confirmed", "yes")])
+                .await;
+        } else {
+            product.send("PATCH", "/organizations/acme", json!({"require_sso": false})).await.is(200);
+            product.delete("/organizations/acme/identity-providers/oidc").await;
+        }
+
+        product.application.refresh(0, &in_globex).await.is(status);
+    }
+}
+
+#[tokio::test]
+async fn a_link_from_elsewhere_reaches_a_customers_provider_only_after_a_click() {
+    let customer = Customer::new(required()).await;
+    let product = &customer.product;
+    product.send("PATCH", "/organizations/acme", json!({"require_sso": true})).await.is(200);
+
+    for site in ["cross-site", "same-site", "none"] {
+        let mut stranger = Tab::new(&product.client);
+        let start = customer.start_url(&encode(&[("page", "console"), ("to", &customer.pages())]));
+        let mut member = product.sign_in("carla", &[("organization", "globex")]).await;
+        let hinted = product.application.request(&[("login_hint", "nia@acme.test")]);
+        let switch = product.application.request(&[("organization", "acme")]);
+
+        stranger.browser.site = Some(site);
+        member.browser.site = Some(site);
+        stranger.open(&start).await.says(BUTTON).open(&hinted).await.says(BUTTON);
+        assert!(!member.open(&switch).await.says(BUTTON).page.contains(FORM));
+
+        stranger.browser.site = Some("same-origin");
+        customer.answer(stranger.follow_button(BUTTON).await, person("nia")).await;
+        assert_eq!(product.signed_in_to(&stranger).await, "acme");
+    }
+}
+
+#[tokio::test]
 async fn a_first_factor_takes_the_email_code_and_is_only_for_users_of_that_organization_alone() {
     let customer = Customer::new(required()).await;
     let product = &customer.product;

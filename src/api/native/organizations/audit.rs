@@ -13,7 +13,8 @@ use crate::app::App;
 use crate::app::record::{ChangeView, LogName, NameView};
 use crate::call::Call;
 use crate::domain::audit::AuditRecord;
-use crate::domain::audit::search::{Found, Order, Pattern, Wanted, page};
+use crate::domain::audit::by_organization::Index;
+use crate::domain::audit::search::{Found, Pattern, Wanted};
 use crate::domain::organization::{self, Organization};
 use crate::domain::{AccountId, Rejection, Timestamp};
 use crate::event_format::view_name;
@@ -32,8 +33,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .read("listOrganizationAudit", "Reads the audit log of an organization, newest first")
             .about(
                 "It has the events `organization.*` about this organization. The account's staff appear without a name or an \
-                 IP address. A page scans a limited part of the account's log, so it can be short or empty and still have a \
-                 `next`.",
+                 IP address. With `action`, a page can be short or empty and still have a `next`.",
             ),
     ]
 }
@@ -106,10 +106,6 @@ struct EventQuery {
     cursor: Option<String>,
 }
 
-const EVENT_PREFIX: &str = "organization.";
-/// Most records belong to others, so a request continues over this many pages of the account's log.
-const MAX_SEARCHES: usize = 10;
-
 /// Reads at most `limit` events. The caller has checked that its user may read the organization.
 pub async fn read_events(
     app: &App,
@@ -119,31 +115,13 @@ pub async fn read_events(
     limit: usize,
     deadline: Instant,
 ) -> Result<OrganizationAuditPage, Problem> {
-    let wanted = Wanted {
-        action: filter.action.map(Pattern::parse),
-        target: Some(Pattern::Prefix(organization::target(organization.id).to_string())),
-        about: Some(organization.id.to_string()),
-        since: filter.since.max(Some(organization.created_at)),
-        until: filter.until,
-        ..Wanted::default()
-    };
+    let OrganizationAuditFilter { action, since, until, before } = *filter;
+    let wanted = Wanted { action: action.map(Pattern::parse), since, until, ..Wanted::default() };
     let head = LogName::Acts.head(rows, account)?;
-    let before = filter.before;
+    let index = Index::read(rows, account, organization.id)?;
 
     let read = app.read_log(rows, account, LogName::Acts, deadline, move |records| {
-        let mut all = Found { records: Vec::new(), next: before };
-        for _ in 0..MAX_SEARCHES {
-            let found =
-                page(records, &head, &wanted, (Order::NewestFirst, all.next), limit - all.records.len())?;
-            // The account's own records about the resource `organization/ID` have the same target.
-            all.records
-                .extend(found.records.into_iter().filter(|record| record.action.starts_with(EVENT_PREFIX)));
-            all.next = found.next;
-            if all.next.is_none() || all.records.len() >= limit {
-                break;
-            }
-        }
-        Ok(all)
+        index.page(records, &head, &wanted, before, limit)
     });
     let Found { records, next } = read.await?;
 

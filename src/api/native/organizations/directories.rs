@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use super::callers::{OrganizationReader, OrganizationWriter};
 use crate::Api;
 use crate::app::App;
+use crate::domain::directory::activity;
 use crate::domain::organization::scim::{self, Directory, DirectoryKey};
 use crate::domain::organization::{self, Change};
 use crate::domain::{AccountId, ApiKeyId, GroupId, Label, Noun, Rejection};
@@ -62,6 +63,18 @@ struct DirectoryView {
     name: String,
     /// The base URL of SCIM.
     url: String,
+    /// When it last sent a request (RFC 3339), to about a minute.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    last_request_at: Option<Rfc3339>,
+    /// When a request last failed (RFC 3339).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    last_error_at: Option<Rfc3339>,
+    /// Why that request failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    last_error: Option<String>,
     /// When it was created (RFC 3339).
     created_at: Rfc3339,
 }
@@ -84,11 +97,18 @@ struct NewOrganizationDirectory {
 }
 
 impl DirectoryView {
-    fn new(app: &App, rows: &View, directory: &Directory) -> Result<Self, Rejection> {
+    fn new(app: &App, (rows, account): (&View, AccountId), directory: &Directory) -> Result<Self, Rejection> {
+        let activity = activity::of(rows, account, directory.id)?;
+        let last_request_at = activity.as_ref().map(|activity| Rfc3339::from(activity.last_request));
+        let (last_error_at, last_error) = activity.and_then(|activity| activity.last_error).unzip();
+
         Ok(Self {
             id: UuidText::new(directory.id),
             name: directory.name.to_string(),
             url: app.directory_url(rows)?,
+            last_request_at,
+            last_error_at: last_error_at.map(Rfc3339::from),
+            last_error,
             created_at: Rfc3339::from(directory.created_at),
         })
     }
@@ -99,7 +119,8 @@ const MISSING_KEY: Rejection = Rejection::NotFound(Noun::ApiKey);
 
 async fn list(by: OrganizationReader, api: &Api) -> Result<Listed<DirectoryView>, Problem> {
     let all = scim::list(by.rows(), by.account(), by.id())?;
-    let items = all.iter().map(|directory| DirectoryView::new(&api.app, by.rows(), directory));
+    let items =
+        all.iter().map(|directory| DirectoryView::new(&api.app, (by.rows(), by.account()), directory));
     Ok(Listed::whole(by.revision(), items.collect::<Result<_, _>>()?))
 }
 
@@ -116,7 +137,7 @@ async fn create(
 
     let stored = scim::find(&done.view, by.account(), by.id(), id)?.ok_or(MISSING)?;
     let body = CreatedDirectory {
-        directory: DirectoryView::new(&by.app, &done.view, &stored)?,
+        directory: DirectoryView::new(&by.app, (&done.view, by.account()), &stored)?,
         key: NewKeyView::of_organization(find_key(&stored, minted.id)?, minted.key.expose()),
     };
     Ok(Issued::new(done.revision, &body))
@@ -124,7 +145,7 @@ async fn create(
 
 async fn show(by: OrganizationReader, api: &Api, text: &str) -> Result<Shown<DirectoryView>, Problem> {
     let found = find_named(by.rows(), by.account(), by.id(), text)?;
-    Ok(Shown::new(by.revision(), &DirectoryView::new(&api.app, by.rows(), &found)?))
+    Ok(Shown::new(by.revision(), &DirectoryView::new(&api.app, (by.rows(), by.account()), &found)?))
 }
 
 async fn remove(by: OrganizationWriter, text: &str) -> Result<NoContent, Problem> {

@@ -98,7 +98,7 @@ impl ProviderOffer {
         // An organization's provider confirms no link.
         let scope = if announced.is_empty() { Scope::of(visit, pending)? } else { Scope::None };
         let mut buttons: Vec<_> = scope
-            .list_shown(visit)?
+            .list_shown(visit, pending)?
             .iter()
             .map(|one| ProviderButton::new(visit, pending, one, &[]))
             .collect();

@@ -5,7 +5,7 @@
 
 use warp::http::StatusCode;
 
-use super::by_domain::ProviderChoice;
+use super::by_domain::{self, ProviderChoice};
 use super::{ProviderButton, start_page};
 use crate::Answer;
 use crate::app::openid::request::AuthorizationRequest;
@@ -90,10 +90,19 @@ impl Scope {
     }
 
     /// The providers that have a button on the form.
-    pub(super) fn list_shown(self, visit: &Visit<'_>) -> Result<Vec<Provider>, Rejection> {
-        match self {
-            Self::Only(id) => sso::list_enabled(&visit.view, visit.account, id),
-            Self::None | Self::Any => Ok(Vec::new()),
+    pub(super) fn list_shown(
+        self,
+        visit: &Visit<'_>,
+        pending: &PendingRequest,
+    ) -> Result<Vec<Provider>, Rejection> {
+        match (self, pending) {
+            (Self::Only(id), _) => sso::list_enabled(&visit.view, visit.account, id),
+            (Self::Any, PendingRequest::Application(waiting))
+                if let Some(hint) = &waiting.authorization.login_hint =>
+            {
+                self.list_required(visit, &by_domain::as_email(hint))
+            }
+            (Self::None | Self::Any, _) => Ok(Vec::new()),
         }
     }
 
@@ -119,6 +128,19 @@ impl Scope {
     }
 }
 
+/// Whether the request has begun elsewhere than on one of our pages. Anybody may have signed up and connected a provider. Without
+/// the user's click, a link to us would lead to that stranger's site, and come back with a session of his choice.
+pub(super) fn needs_click(visit: &Visit<'_>) -> bool {
+    visit.call.headers().get("sec-fetch-site").is_some_and(|site| site != "same-origin")
+}
+
+/// The sign-in form with the buttons of an organization's providers. It leads to the customer's pages.
+pub(super) fn offer_providers(visit: &Visit<'_>, organization: GroupId) -> Answer {
+    let to = format!("/me/{}/organizations/{organization}", visit.account);
+    let pending = PendingRequest::Own { page: OwnPage::Console, user_code: None, to: Some(to) };
+    redirect(&pending.through(visit, "sign-in"))
+}
+
 /// Leads a member to the providers of an organization that requires SSO. They continue the request of the form at `sign_in`.
 pub(in crate::openid) fn lead_to_sso(visit: &Visit<'_>, organization: GroupId, sign_in: &str) -> Answer {
     let (_, query) = sign_in.split_once('?').unwrap_or_default();
@@ -127,7 +149,9 @@ pub(in crate::openid) fn lead_to_sso(visit: &Visit<'_>, organization: GroupId, s
     };
     let buttons: Vec<_> =
         sso::list_enabled(&visit.view, visit.account, organization)?.iter().map(button).collect();
-    if let [only] = buttons.as_slice() {
+    if let [only] = buttons.as_slice()
+        && !needs_click(visit)
+    {
         return redirect(&only.url);
     }
 

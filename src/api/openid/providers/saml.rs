@@ -78,7 +78,10 @@ pub(super) async fn finish(visit: Visit<'_>, sealed: &str) -> Answer {
         SamlOutcome::Unsolicited { is_restarted } => {
             let restarted = own.iter().find(|one| one.follows_unsolicited && one.is_within(LOOP_WITHIN, now));
             if !is_restarted && restarted.is_none() && provider.is_enabled {
-                return begin(&visit, &provider, &PendingRequest::ME, Errand::Restart).await;
+                return match provider.id.organization() {
+                    Some(organization) => super::of_organization::offer_providers(&visit, organization),
+                    None => begin(&visit, &provider, &PendingRequest::ME, Errand::Restart).await,
+                };
             }
             let rejected = RejectedResponse::new("The response does not name the request that it answers.");
             reject(

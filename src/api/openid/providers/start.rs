@@ -4,7 +4,7 @@ use warp::reply::Response;
 
 use super::cookies::{self, BROWSER, OTHER_ACCOUNT};
 use super::notice::Setback;
-use super::of_organization::Scope;
+use super::of_organization::{self, Scope};
 use super::{by_domain, pending_link, saml};
 use super::{enabled_of_anyone, trial};
 use crate::app::federation::{Attempt, Prompt};
@@ -50,7 +50,9 @@ pub(in crate::openid) async fn start(api: &Api, call: &Call, account: &str, id: 
 }
 
 fn may_start(visit: &Visit<'_>, provider: &Provider, pending: &PendingRequest) -> Result<bool, Problem> {
-    if trial::is_trial(pending) {
+    if provider.id.organization().is_some() && of_organization::needs_click(visit) {
+        Ok(false)
+    } else if trial::is_trial(pending) {
         trial::is_allowed(visit, provider)
     } else {
         Ok(Scope::of(visit, pending)?.includes(provider))

@@ -12,6 +12,7 @@ use crate::app::Failure;
 use crate::app::saml::logout::{Logout, Received, Then};
 use crate::call::Call;
 use crate::domain::SessionId;
+use crate::domain::session::set_aside;
 use crate::http::problem::Problem;
 use crate::openid::pages::Frame;
 use crate::openid::redirect;
@@ -80,7 +81,9 @@ pub(in crate::openid) fn after_sign_out(
     let asked = request.map(|sealed| app.open_saml_logout(view, account, sealed)).transpose()?.flatten();
     let then = back.map_or(Then::Page, |url| Then::Url(url.to_owned()));
     let mut logout = asked.unwrap_or(Logout { browsers: Vec::new(), then });
-    logout.browsers.extend(browsers);
+    for browser in browsers {
+        logout.browsers.extend(set_aside::list_with(view, account, browser)?);
+    }
     if !matches!(logout.then, Then::Respond { .. })
         && logout.remaining(view, account, app.now(view))?.is_empty()
     {
@@ -96,6 +99,16 @@ pub(in crate::openid) async fn resume(api: &Api, call: &Call, account: &str) -> 
     let sealed = l.unwrap_or_default();
     let logout = api.app.open_saml_logout(&visit.view, visit.account, &sealed)?;
     let Some(logout) = logout else { return visit.go_to("logout", &[]) };
+
+    // The application's session came from one that this browser has set aside. Its present one is still signed in.
+    if let Some(browser) = &visit.browser
+        && set_aside::list_with(&visit.view, visit.account, browser.session.id)?
+            .iter()
+            .any(|id| logout.browsers.contains(id))
+    {
+        return visit.go_to("logout", &[("saml", &sealed)]);
+    }
+
     let requests = match called {
         None => api.app.saml_logout_requests(&visit.view, visit.account, &logout)?,
         Some(_) => Vec::new(),

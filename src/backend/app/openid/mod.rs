@@ -184,7 +184,8 @@ impl App {
         }
         // Other applications may still have their sessions from it.
         if let Ok(user) = user.parse().map(UserId::new)
-            && logout::awaits_sign_out(view, account, user, browser)?
+            && (logout::awaits_sign_out(view, account, user, browser)?
+                || session::set_aside::awaits_sign_out(view, account, browser, self.now(view))?)
         {
             let action = Action::OpenId(OpenIdCommand::SignOutExpired { user, browser });
             self.execute_as_system_for(account, action, request).await?;

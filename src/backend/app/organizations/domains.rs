@@ -38,7 +38,7 @@ impl App {
     /// Looks the record up, and verifies the domain if it is there.
     ///
     /// # Errors
-    /// [`Rejection::DomainNotVerified`] if the record is missing, and [`Failure::Busy`] if the DNS gives no answer.
+    /// [`Rejection::DomainNotVerified`] if the record is missing, and [`Failure::DnsUnavailable`] if the DNS gives no answer.
     pub async fn verify_domain(
         &self,
         caller: &Caller,
@@ -52,17 +52,17 @@ impl App {
         let found = domains::find(&view, account, organization, name.as_str())?;
         let domain = found.ok_or(Rejection::NotFound(Noun::Domain))?;
 
-        let busy = || Failure::Busy { retry_after: Duration::from_secs(5) };
-        let _slots = self.organization_slots.take(account, organization).ok_or_else(busy)?;
+        let busy = Failure::Busy { retry_after: Duration::from_secs(5) };
+        let _slots = self.organization_slots.take(account, organization).ok_or(busy)?;
         match timeout_at(request.deadline - RESERVE, self.has_record(&domain)).await {
             Ok(Ok(true)) => {}
             // A resolver fails like this for a domain whose own servers are wrong, which its owner must repair.
             Ok(Ok(false) | Err(LookupError::Rejected(_))) => return Err(Rejection::DomainNotVerified.into()),
             Ok(Err(error)) => {
                 tracing::warn!(%error, "cannot look up the TXT record of a domain: check `dns_servers`");
-                return Err(busy());
+                return Err(Failure::DnsUnavailable);
             }
-            Err(_) => return Err(busy()),
+            Err(_) => return Err(Failure::DnsUnavailable),
         }
 
         let proof = DomainProof::Dns { token: domain.token };

@@ -121,6 +121,12 @@ struct Target {
     account: Option<AccountId>,
 }
 
+impl NotFetched {
+    fn not_public(host: &str) -> Self {
+        io::Error::other(format!("{host} is not a public host")).into()
+    }
+}
+
 /// The hosts that may be reached without TLS.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum PlainHosts {
@@ -301,9 +307,7 @@ impl Outbound {
         };
         match addresses.iter().find(|address| !may_ask(address.ip())) {
             // A customer must not learn the operator's names and addresses.
-            Some(_) if by == NamedBy::Organization => {
-                Err(io::Error::other(format!("{host} is not a public host")).into())
-            }
+            Some(_) if by == NamedBy::Organization => Err(NotFetched::not_public(host)),
             Some(inner) => Err(NotFetched::NotPublic { host: host.to_owned(), address: inner.ip() }),
             None => Ok(()),
         }

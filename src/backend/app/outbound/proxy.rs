@@ -56,7 +56,11 @@ impl Outbound {
     ) -> Result<TcpStream, NotFetched> {
         let addresses = self.resolve_behind(proxy, target).await;
         if addresses.is_empty() {
-            self.check_unresolved(proxy, target, by)?;
+            // A customer must not learn how the operator's network is set up.
+            self.check_unresolved(proxy, target, by).map_err(|error| match by {
+                NamedBy::Organization => NotFetched::not_public(target.host()),
+                NamedBy::Administrator | NamedBy::Stranger => error.into(),
+            })?;
         } else {
             self.check_addresses(target, &addresses, by)?;
             if addresses.iter().all(|address| is_direct(proxy, target, address)) {

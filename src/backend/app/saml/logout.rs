@@ -142,7 +142,8 @@ impl App {
         let live = |id: &SessionId| session::find_live(view, account, *id, now);
         if let Some((_, browser)) = named.iter().find(|(own, _)| live(own).is_ok()) {
             self.end_browser_session(account, &live(browser)?.session, request).await?;
-            return Ok(Ok(Received::SignedOut(Logout { browsers: vec![*browser], then })));
+            let browsers = session::set_aside::list_with(view, account, *browser)?;
+            return Ok(Ok(Received::SignedOut(Logout { browsers, then })));
         }
         // After a double click or a revocation, the session has ended, but the other applications have not been told.
         let ended = named.iter().map(|(_, browser)| *browser).find(|browser| live(browser).is_err());

@@ -51,8 +51,9 @@ impl App {
         }
 
         let found = organization::scim::authenticate(view, account, &key, now)?;
-        Ok(found
-            .map(|client| (account, Scope::Organization { id: client.organization, key }, Actor::Anonymous)))
+        let scope =
+            found.map(|client| Scope::Organization { id: client.organization, directory: client.id, key });
+        Ok(scope.map(|scope| (account, scope, Actor::Anonymous)))
     }
 }
 

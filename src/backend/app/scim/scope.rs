@@ -23,6 +23,7 @@ pub(super) enum Scope {
     /// The key goes into each command, which checks it again.
     Organization {
         id: GroupId,
+        directory: crate::domain::ServiceId,
         key: SecretHash,
     },
 }

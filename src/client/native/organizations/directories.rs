@@ -23,6 +23,14 @@ pub struct OrganizationDirectory {
     pub name: String,
     /// The base URL of SCIM.
     pub url: String,
+    /// When it last sent a request, to about a minute.
+    #[serde(default, deserialize_with = "wire::maybe_time")]
+    pub last_request_at: Option<SystemTime>,
+    /// When a request last failed.
+    #[serde(default, deserialize_with = "wire::maybe_time")]
+    pub last_error_at: Option<SystemTime>,
+    /// Why that request failed.
+    pub last_error: Option<String>,
     /// When it was created.
     #[serde(deserialize_with = "wire::time")]
     pub created_at: SystemTime,

@@ -3,12 +3,13 @@
 use super::refresh::add_refresh;
 use super::{
     First, Grant, Method, NewKind, NewRefresh, NewSession, Proof, Second, Session, TokenProfile, end,
-    expiry_key, find, find_live, limits, opened, save,
+    expiry_key, find, find_live, limits, opened, save, set_aside,
 };
 use crate::directory::ldap::{self, LdapProof};
 use crate::factor::required::{self, Way};
 use crate::federation::{self, ProviderProof};
 use crate::openid::session::{self as proofs, Factor, SessionProof};
+use crate::organization::access;
 use crate::rows::tables;
 use crate::user::{self, User};
 use crate::{
@@ -191,7 +192,7 @@ pub(crate) fn admit_without_session(
 }
 
 /// Signs in a browser that may already be signed in. The same user keeps the session and gets a new secret. The session of
-/// another user ends.
+/// another user ends. An organization's provider does neither to a session that is not its organization's: see [`set_aside`].
 pub(crate) fn sign_in_browser(
     context: &mut Context<'_>,
     before: SessionId,
@@ -209,17 +210,28 @@ pub(crate) fn sign_in_browser(
         Ok(_) | Err(Rejection::Unauthenticated) => return open_proven(context, opening, &proven, new),
         Err(other) => return Err(other),
     };
-    if session.principal != opening.principal {
-        end(context, before)?;
+
+    let confinement =
+        access::organization_of(context.rows, context.account, opening.method.via().map(|via| via.provider))?;
+    if confinement.is_some() && confinement != access::confinement(context.rows, context.account, before)? {
+        remove_secret(context, before)?;
+        set_aside::add(context, &session, opening.id)?;
         return open_proven(context, opening, &proven, new);
     }
+    if session.principal != opening.principal {
+        end(context, before)?;
+        set_aside::hand_over(
+            context,
+            (before, opening.id),
+            confinement.is_none().then_some(opening.principal),
+        )?;
+        return open_proven(context, opening, &proven, new);
+    }
+
     let NewRefresh::Fixed(hash) = new.refresh else {
         return Err(Rejection::Misplaced("a browser has one secret".to_owned()));
     };
-    let path = [before.uuid().as_bytes().as_slice(), &0_u64.to_be_bytes()].concat();
-    if let Some(old) = tables::SESSION_REFRESH.get(context.rows, context.account, &path)? {
-        tables::REFRESH.delete(context.rows, context.account, old.value.as_bytes());
-    }
+    remove_secret(context, before)?;
     add_refresh(context, before, hash, 0)?;
     tables::SESSION_EXPIRY.delete(context.rows, context.account, &expiry_key(&session));
     (session.method, session.expires_at) = (opening.method, opening.expires_at);
@@ -233,6 +245,15 @@ pub(crate) fn sign_in_browser(
     }
     proofs::show(context, before, &proven)?;
     Ok(opened(&session))
+}
+
+/// Makes the cookie of a browser's session worthless.
+fn remove_secret(context: &mut Context<'_>, browser: SessionId) -> Result<(), Rejection> {
+    let path = [browser.uuid().as_bytes().as_slice(), &0_u64.to_be_bytes()].concat();
+    if let Some(old) = tables::SESSION_REFRESH.get(context.rows, context.account, &path)? {
+        tables::REFRESH.delete(context.rows, context.account, old.value.as_bytes());
+    }
+    Ok(())
 }
 
 /// Opens a session. Stores the factors that the user proved, if it was not just a password.

@@ -783,6 +783,10 @@ tables! {
     SESSION_ORGANIZATION: GroupId = 0x130, since ORGANIZATIONS, restore Never, times dropped, exempt opens_or_prunes;
     /// By the key of a logout target.
     TARGET_ORGANIZATIONS: TargetOrganizations = 0x131, since ORGANIZATIONS, restore OnlyCurrent, times dropped, exempt always;
+    /// By the ID of a browser's session.
+    SET_ASIDE_SESSIONS: crate::session::set_aside::Entries = 0x132, since ORGANIZATIONS, restore Never, times dropped, exempt opens_or_prunes;
+    /// By organization: the numbers of the blocks with its audit records.
+    ORGANIZATION_AUDIT: Vec<u64> = 0x133, since ORGANIZATIONS, restore KeepCurrent, times none, exempt always;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;

@@ -300,7 +300,8 @@ impl OrganizationCommand {
             | Self::SetOfferedRoles { .. }
             | Self::AcceptInvitation { .. }
             | Self::SignIn { .. }
-            | Self::RecordDomainChecks { .. } => false,
+            | Self::RecordDomainChecks { .. }
+            | Self::ReportRequest { .. } => false,
         }
     }
 }

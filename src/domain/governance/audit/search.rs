@@ -200,7 +200,7 @@ pub fn page(
 }
 
 /// The first and last record in the time range of `wanted`.
-fn within(
+pub(super) fn within(
     records: &mut dyn Records,
     head: &AuditHead,
     wanted: &Wanted,

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// Replaces the date, also one that has been applied.
-pub(super) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestamp>) -> Result<(), Rejection> {
+pub(crate) fn set(context: &mut Context<'_>, of: Expiring, date: Option<Timestamp>) -> Result<(), Rejection> {
     clear(context, of)?;
     let Some(at) = date else { return Ok(()) };
 

@@ -162,7 +162,8 @@ pub(crate) fn is_closed_to(
     Ok(organization_of(rows, account, via)?.is_some() && of_client(rows, account, client)?.mode == Mode::Off)
 }
 
-fn organization_of(
+/// The organization that owns the provider.
+pub(crate) fn organization_of(
     rows: &dyn Read,
     account: AccountId,
     provider: Option<ProviderUid>,

@@ -61,6 +61,12 @@ pub enum OrganizationCommand {
     RecordDomainChecks {
         checks: Vec<DomainCheck>,
     },
+    /// Records that a SCIM client has sent a request, and why it failed.
+    ReportRequest {
+        organization: GroupId,
+        directory: ServiceId,
+        error: Option<String>,
+    },
 }
 
 /// What staff or its administrators do to one organization. New variants go at the end.
@@ -146,7 +152,9 @@ impl Rule for OrganizationCommand {
             Self::AcceptInvitation { .. } => spec(Callers::SignedIn).standalone(UNAUDITED).unaudited(),
             Self::SignIn { .. } => spec(Callers::System).standalone(SESSION).unaudited(),
             Self::Provision { .. } => spec(Callers::Anyone).standalone(UNAUDITED).unaudited(),
-            Self::RecordDomainChecks { .. } => spec(Callers::System).standalone(UNAUDITED).unaudited(),
+            Self::RecordDomainChecks { .. } | Self::ReportRequest { .. } => {
+                spec(Callers::System).standalone(UNAUDITED).unaudited()
+            }
         }
     }
 
@@ -160,9 +168,10 @@ impl Rule for OrganizationCommand {
                 roles.iter().filter(|role| !before.contains(role)).try_for_each(|role| me.assign(role))
             }
             Self::Change { organization, change } => authority::authorize_change(me, *organization, change),
-            Self::SignIn { .. } | Self::Provision { .. } | Self::RecordDomainChecks { .. } => {
-                Err(system_only())
-            }
+            Self::SignIn { .. }
+            | Self::Provision { .. }
+            | Self::RecordDomainChecks { .. }
+            | Self::ReportRequest { .. } => Err(system_only()),
         }
     }
 
@@ -175,7 +184,8 @@ impl Rule for OrganizationCommand {
             | Self::AcceptInvitation { .. }
             | Self::SignIn { .. }
             | Self::Provision { .. }
-            | Self::RecordDomainChecks { .. } => false,
+            | Self::RecordDomainChecks { .. }
+            | Self::ReportRequest { .. } => false,
         })
     }
 
@@ -201,7 +211,8 @@ impl Rule for OrganizationCommand {
             | Self::AcceptInvitation { .. }
             | Self::SignIn { .. }
             | Self::Provision { .. }
-            | Self::RecordDomainChecks { .. } => vec![],
+            | Self::RecordDomainChecks { .. }
+            | Self::ReportRequest { .. } => vec![],
         }
     }
 
@@ -222,6 +233,9 @@ impl Rule for OrganizationCommand {
                 scim::provision(context, key, provision, *expected)
             }
             Self::RecordDomainChecks { checks } => domains::record_checks(context, checks),
+            Self::ReportRequest { organization, directory, error } => {
+                scim::report(context, (*organization, *directory), error.as_deref())
+            }
         }
     }
 
@@ -239,9 +253,10 @@ impl Rule for OrganizationCommand {
                 (event, words.join(" "))
             }
             Self::Provision { .. } => ("organization.provision", String::new()),
-            Self::AcceptInvitation { .. } | Self::SignIn { .. } | Self::RecordDomainChecks { .. } => {
-                ("", String::new())
-            }
+            Self::AcceptInvitation { .. }
+            | Self::SignIn { .. }
+            | Self::RecordDomainChecks { .. }
+            | Self::ReportRequest { .. } => ("", String::new()),
         }
     }
 }

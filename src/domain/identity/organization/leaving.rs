@@ -6,10 +6,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::members::member_key;
+use super::members::{self, member_key};
 use super::{groups, id_in, invitations, key_of_user, last_id, scim, sessions, target};
 use crate::binding::{self, BindingKey, Grantee, Target};
 use crate::effective::grantor::{self, Edge};
+use crate::end_date::{self, Expiring};
 use crate::purge::{self, Position, Purge, Step};
 use crate::rows::tables;
 use crate::{AccountId, Context, GroupId, Principal, Read, Rejection, UserId, resource};
@@ -17,8 +18,10 @@ use crate::{AccountId, Context, GroupId, Principal, Read, Rejection, UserId, res
 /// A former member. A sign-in does not add her again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Leaver {
-    /// Only then may SCIM add her again, and no restore does.
+    /// SCIM has deactivated her. No restore adds her again.
     pub(crate) is_by_scim: bool,
+    /// An administrator, a review or an end date has removed her. SCIM does not add her again.
+    pub(crate) is_removed: bool,
 }
 
 pub(super) fn find(
@@ -51,7 +54,7 @@ pub(crate) fn after_removal(
         return Ok(());
     }
     groups::remove_from_all(context, group, user)?;
-    end_access(context, group, user, Leaver { is_by_scim: false })
+    end_access(context, group, user, Leaver { is_by_scim: false, is_removed: true })
 }
 
 /// Ends a membership for SCIM. The user stays in its groups, because directories do not send those again when they reactivate her.
@@ -60,8 +63,26 @@ pub(super) fn deactivate(
     organization: GroupId,
     user: UserId,
 ) -> Result<(), Rejection> {
+    let is_removed = is_removed(context, organization, user)?;
+
     crate::group::unlink_member(context, organization, &Principal::User(user))?;
-    end_access(context, organization, user, Leaver { is_by_scim: true })
+    end_access(context, organization, user, Leaver { is_by_scim: true, is_removed })
+}
+
+/// Whether something else than SCIM keeps the user out. That may be an end date that has passed while she was deactivated.
+pub(super) fn is_removed(
+    context: &Context<'_>,
+    organization: GroupId,
+    user: UserId,
+) -> Result<bool, Rejection> {
+    let (rows, account) = (&*context.rows, context.account);
+    if members::is_member(rows, account, organization, user) {
+        return Ok(false);
+    }
+
+    let end = end_date::last_of(rows, account, Expiring::Member(organization, Principal::User(user)))?;
+    Ok(end.is_some_and(|end| end <= context.at)
+        || find(rows, account, organization, user)?.is_some_and(|leaver| leaver.is_removed))
 }
 
 fn end_access(

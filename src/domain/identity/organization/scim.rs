@@ -116,6 +116,15 @@ pub(super) fn provision(
     }
 }
 
+pub(super) fn report(
+    context: &mut Context<'_>,
+    (organization, id): (GroupId, ServiceId),
+    error: Option<&str>,
+) -> Result<Reply, Rejection> {
+    existing(context, organization, id)?;
+    crate::directory::activity::record(context, id, error)
+}
+
 pub(super) fn create(
     context: &mut Context<'_>,
     organization: GroupId,
@@ -146,6 +155,7 @@ pub(super) fn delete(
 
     let key = key_in(organization, id.uuid().as_bytes());
     tables::ORGANIZATION_DIRECTORY.delete(context.rows, context.account, &key);
+    tables::DIRECTORY_ACTIVITY.set(context.rows, context.account, id.uuid().as_bytes(), None)?;
     Ok(Reply::Done)
 }
 

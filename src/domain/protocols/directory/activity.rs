@@ -25,6 +25,15 @@ pub(super) fn report(
     error: Option<&str>,
 ) -> Result<Reply, Rejection> {
     super::existing(context.rows, context.account, id)?;
+    record(context, id, error)
+}
+
+/// The same for any SCIM client, which must exist.
+pub(crate) fn record(
+    context: &mut Context<'_>,
+    id: ServiceId,
+    error: Option<&str>,
+) -> Result<Reply, Rejection> {
     let cut =
         |text: &str| text.get(..text.floor_char_boundary(MAX_ERROR_BYTES)).unwrap_or_default().to_owned();
     let last_error = match error {

@@ -93,6 +93,18 @@ pub(crate) fn is_admitted(
     Ok(!is_removed || level::of(rows)? < level::GUARDS)
 }
 
+/// Whether the user has lost neither the provider nor the identity of a sign-in.
+pub(crate) fn is_intact(
+    rows: &dyn Read,
+    account: AccountId,
+    user: UserId,
+    via: Via,
+) -> Result<bool, Rejection> {
+    Ok(tables::IDENTITY.has(rows, account, &identity::key(user, via.identity))
+        && is_valid(rows, account, Method::Provider(via))?
+        && is_admitted(rows, account, user, via)?)
+}
+
 /// Whether MFA at the provider of a sign-in still counts.
 pub(crate) fn trusts_mfa(rows: &dyn Read, account: AccountId, via: Via) -> Result<bool, Rejection> {
     let provider = provider::find_by_uid(rows, account, via.provider)?;
@@ -182,6 +194,6 @@ pub(crate) fn revoke(
         }
     }
 
-    // An application's own session outlives ours. How these began is no longer known, so they end too.
+    // An application's own session outlives ours.
     purge::begin(context, Purge::OrphanedTargets(user))
 }

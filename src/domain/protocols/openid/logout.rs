@@ -256,7 +256,7 @@ pub(crate) fn session_ended(context: &mut Context<'_>, session: &Session) -> Res
     scope.map_or(Ok(()), |scope| notify(context, scope).map(drop))
 }
 
-/// Signs out those browsers of the user whose sessions are no longer stored.
+/// Signs out those browsers of the user whose sessions are no longer stored, and may have come from a provider that she has lost.
 pub(crate) fn purge_orphans(
     context: &mut Context<'_>,
     user: UserId,
@@ -264,9 +264,10 @@ pub(crate) fn purge_orphans(
 ) -> Result<Position, Rejection> {
     let (page, position) = step.read(context, &tables::LOGOUT_TARGET, user.uuid().as_bytes())?;
     let mut expired = BTreeSet::new();
-    for (key, _) in page {
+    for (key, row) in page {
         let browser = TargetKey::from_bytes(&key).ok_or(Rejection::Damaged)?.browser;
-        if !tables::SESSION.has(context.rows, context.account, browser.uuid().as_bytes()) {
+        let is_stored = tables::SESSION.has(context.rows, context.account, browser.uuid().as_bytes());
+        if !is_stored && !is_independent(context, user, &row.value)? {
             expired.insert(browser);
         }
     }
@@ -275,6 +276,17 @@ pub(crate) fn purge_orphans(
         notify(context, Scope::Browser(user, browser))?;
     }
     Ok(position)
+}
+
+/// Whether the sign-in is known to rest on no provider, or on one that the user still has. An organization that disables its
+/// provider must not sign her out elsewhere.
+fn is_independent(context: &Context<'_>, user: UserId, target: &Target) -> Result<bool, Rejection> {
+    let Some(terms) = target.terms.as_ref().filter(|_| context.level >= level::ORGANIZATIONS) else {
+        return Ok(false);
+    };
+    terms.via.map_or(Ok(true), |via| {
+        crate::federation::sessions::is_intact(context.rows, context.account, user, via)
+    })
 }
 
 /// Handles a bounded part of the notices of earlier releases, and of the sweeps.

@@ -527,6 +527,7 @@ impl Rule for OpenIdCommand {
             Self::UseAssertion { id, expires_at } => assertion::consume(context, id, *expires_at),
             Self::RefreshWithKey { succession, key } => session::refresh_with_key(context, succession, key),
             Self::SignOutExpired { user, browser } => {
+                crate::session::set_aside::sign_out(context, *browser)?;
                 logout::notify(context, Scope::Browser(*user, *browser)).map(Reply::Changed)
             }
             Self::KeepAlive { session } => idle::keep_alive(context, *session),

@@ -150,6 +150,11 @@ fn first_commands() -> Vec<OrganizationCommand> {
         OrganizationCommand::RecordDomainChecks {
             checks: vec![DomainCheck { domain: label(), token: label(), is_found: true }],
         },
+        OrganizationCommand::ReportRequest {
+            organization: group(),
+            directory: service(),
+            error: Some("why".to_owned()),
+        },
     ]
 }
 

@@ -317,7 +317,7 @@ pub(super) fn lines(text: &mut String) {
         GROUP_OWNER(b"id") = sample::group();
         ORGANIZATION_ROLES(&[]) = vec![sample::role()];
         ORGANIZATION_ADMIN(&[7; 32]) = ();
-        ORGANIZATION_LEAVER(&[7; 32]) = crate::organization::leaving::Leaver { is_by_scim: true };
+        ORGANIZATION_LEAVER(&[7; 32]) = crate::organization::leaving::Leaver { is_by_scim: true, is_removed: false };
         ORGANIZATION_USER(&[7; 32]) = ();
         FOUNDED(&[7; 32]) = ();
         ORGANIZATION_GROUP(&[7; 32]) = organizations::scim_group();
@@ -334,6 +334,8 @@ pub(super) fn lines(text: &mut String) {
         CLIENT_ORGANIZATIONS(b"id") = organizations::CLIENT_SETTINGS;
         SESSION_ORGANIZATION(b"id") = sample::group();
         TARGET_ORGANIZATIONS(b"key") = organizations::target();
+        SET_ASIDE_SESSIONS(b"id") = vec![(sample::user(), sample::session())];
+        ORGANIZATION_AUDIT(b"id") = vec![0, 300];
         WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);

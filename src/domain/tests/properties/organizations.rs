@@ -60,7 +60,12 @@ enum Move {
 enum Attempt {
     Administer(Index, Customer, Request),
     Misuse(Index, Misuse, Address),
-    Assert { subject: Address, address: Address },
+    Assert {
+        subject: Address,
+        address: Address,
+    },
+    /// Somebody else's browser comes to Acme's provider.
+    AssertIn(Index, Address),
     OpenApplication(Index, Option<Customer>),
     Provision(Scim, Address, Address),
 }
@@ -128,6 +133,8 @@ struct History {
     applications_of_acme: Vec<(SessionId, Option<Customer>)>,
     /// Browsers that signed in with a password, and their applications. Those for Acme are apart, because Acme may end them.
     other_sessions: Vec<SessionId>,
+    /// The latest session of each of those browsers.
+    other_browsers: Vec<SessionId>,
     /// With the user of each.
     applications_in: Vec<(SessionId, Customer, UserId)>,
     ended: BTreeSet<SessionId>,
@@ -179,6 +186,7 @@ fn any_attempt() -> impl Strategy<Value = Attempt> {
         3 => (any::<Index>(), misuse, address()).prop_map(|(by, what, whom)| Attempt::Misuse(by, what, whom)),
         3 => address().prop_map(|address| Attempt::Assert { subject: address, address }),
         1 => (address(), address()).prop_map(|(subject, address)| Attempt::Assert { subject, address }),
+        2 => (any::<Index>(), address()).prop_map(|(browser, address)| Attempt::AssertIn(browser, address)),
         3 => (any::<Index>(), prop::option::of(customer())).prop_map(|(by, to)| Attempt::OpenApplication(by, to)),
         4 => (scim, address(), address()).prop_map(|(what, whom, to)| Attempt::Provision(what, whom, to)),
     ]
@@ -243,6 +251,7 @@ impl History {
             browsers_of_acme,
             applications_of_acme: Vec::new(),
             other_sessions: Vec::new(),
+            other_browsers: Vec::new(),
             applications_in: Vec::new(),
             ended: BTreeSet::new(),
             backup,
@@ -260,6 +269,13 @@ impl History {
             Attempt::Misuse(by, misuse, whom) => self.misuse(*by, *misuse, whom),
             Attempt::Assert { subject, address } => {
                 self.browsers_of_acme.extend(self.world.sign_in_at(ACME, subject, address));
+            }
+            Attempt::AssertIn(_, _) if self.other_browsers.is_empty() => {}
+            Attempt::AssertIn(browser, address) => {
+                let browser = browser.get_mut(&mut self.other_browsers);
+                if let Ok(next) = self.world.sign_in_again_at(*browser, ACME, address) {
+                    *browser = session_of(&next);
+                }
             }
             Attempt::OpenApplication(by, customer) => {
                 // With her password, the administrator is an ordinary user.
@@ -439,6 +455,7 @@ impl History {
     fn sign_in(&mut self, person: Person, customer: Option<Customer>) {
         let Ok(browser) = self.world.sign_in(person) else { return };
         self.other_sessions.push(session_of(&browser));
+        self.other_browsers.push(session_of(&browser));
 
         let Ok(application) = self.world.open_application(&browser, customer) else { return };
         self.applications_in.extend(customer.map(|customer| (application, customer, id_of(person))));

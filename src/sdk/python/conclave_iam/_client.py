@@ -6332,8 +6332,8 @@ class Client(BaseClient):
         """Reads the audit log of an organization, newest first.
 
         It has the events `organization.*` about this organization. The account's staff appear without a name or
-        an IP address. A page scans a limited part of the account's log, so it can be short or empty and still
-        have a `next`. Permission: `iam:organizations:read`, except for the organization's administrators.
+        an IP address. With `action`, a page can be short or empty and still have a `next`. Permission:
+        `iam:organizations:read`, except for the organization's administrators.
 
         `organization`: The organization's ID or slug.
 

@@ -4474,6 +4474,12 @@ class NewOrganizationDirectoryWithKey(TypedDict):
     """When it was created (RFC 3339)."""
     id: str
     """The directory's ID."""
+    last_error: NotRequired[str]
+    """Why that request failed."""
+    last_error_at: NotRequired[str]
+    """When a request last failed (RFC 3339)."""
+    last_request_at: NotRequired[str]
+    """When it last sent a request (RFC 3339), to about a minute."""
     name: str
     """The name that its administrators gave it."""
     url: str
@@ -5041,6 +5047,12 @@ class OrganizationDirectory(TypedDict):
     """When it was created (RFC 3339)."""
     id: str
     """The directory's ID."""
+    last_error: NotRequired[str]
+    """Why that request failed."""
+    last_error_at: NotRequired[str]
+    """When a request last failed (RFC 3339)."""
+    last_request_at: NotRequired[str]
+    """When it last sent a request (RFC 3339), to about a minute."""
     name: str
     """The name that its administrators gave it."""
     url: str

@@ -11,6 +11,7 @@ use super::super::{access, domains, groups, key_in, key_of_user, last_id, leavin
 use super::{Directory, check_revision, record};
 use crate::directory::users::UserView;
 use crate::directory::{ExternalName, UserState};
+use crate::end_date::{self, Expiring};
 use crate::rows::tables;
 use crate::user::attributes::Attributes;
 use crate::user::{self, PasswordlessUser, User, UserStatus};
@@ -142,13 +143,18 @@ pub(super) fn create(
         Some(id) => check_adoptable(context, organization, id, &email).map(|()| id)?,
         None => create_user(context, organization, new_id, &email, state).map(|()| new_id)?,
     };
-    let written = ScimUser { email: Some(email), ..written_by(state, context.at) };
-    store(context, organization, id, Some(&written))?;
+    store(context, organization, id, Some(&written_by(state, context.at)))?;
 
     if state.active == Some(false) {
         deactivate(context, directory, id)?;
-    } else if members::join(context, organization, id)? {
-        record(context, directory, "organization.add-member", &Principal::User(id).to_string())?;
+    } else if leaving::is_removed(context, organization, id)? {
+        return Err(Rejection::invalid(
+            "userName",
+            "was removed from the organization, and needs a new invitation",
+        ));
+    } else if !members::is_member(context.rows, account, organization, id) {
+        groups::remove_from_all(context, organization, id)?;
+        activate(context, directory, id)?;
     }
     Ok(Reply::Done)
 }
@@ -160,7 +166,7 @@ pub(super) fn update(
     (id, expected): (UserId, Option<u64>),
     state: &UserState,
 ) -> Result<Reply, Rejection> {
-    let (account, organization) = (context.account, directory.organization);
+    let organization = directory.organization;
     let before = existing(context, organization, id, expected)?;
     let is_leaving = state.active == Some(false);
 
@@ -181,12 +187,11 @@ pub(super) fn update(
     }
 
     // Directories send `active` with every change of a profile, which must not undo an administrator's removal.
-    let may_return = leaving::find(context.rows, account, organization, id)?.is_none_or(|one| one.is_by_scim);
+    let may_return = !leaving::is_removed(context, organization, id)?;
     if is_leaving {
         deactivate(context, directory, id)?;
     } else if state.active == Some(true) && !before.user.is_active() && may_return {
-        members::rejoin(context, organization, id)?;
-        record(context, directory, "organization.add-member", &Principal::User(id).to_string())?;
+        activate(context, directory, id)?;
     }
     Ok(Reply::Done)
 }
@@ -222,6 +227,16 @@ pub(in super::super) fn purge_page(
     let page = search(context.rows, context.account, &key_in(organization, &[BY_USER_NAME]), limit)?;
     page.iter().try_for_each(|id| store(context, organization, *id, None))?;
     Ok(page.len() == limit)
+}
+
+/// Adds a user who is no member. The end date of her last membership holds again.
+fn activate(context: &mut Context<'_>, directory: &Directory, id: UserId) -> Result<(), Rejection> {
+    let membership = Expiring::Member(directory.organization, Principal::User(id));
+    let end = end_date::last_of(context.rows, context.account, membership)?;
+
+    members::rejoin(context, directory.organization, id)?;
+    end_date::set(context, membership, end)?;
+    record(context, directory, "organization.add-member", &Principal::User(id).to_string())
 }
 
 fn deactivate(context: &mut Context<'_>, directory: &Directory, id: UserId) -> Result<(), Rejection> {
@@ -308,19 +323,34 @@ fn check_changes(
     let (rows, account, id) = (&*context.rows, context.account, before.user.id);
     let mut written = written_by(state, before.user.created_at);
     written.updated_at = before.user.updated_at;
-    written.email = written.email.or_else(|| before.user.email.clone());
 
     let holder = find_by_user_name(rows, account, organization, state.user_name.as_str())?;
     if holder.is_some_and(|holder| holder != id) {
         return Err(Rejection::NameTaken);
     }
-    if written.email.as_ref().map(Email::folded) != before.user.email.as_ref().map(Email::folded) {
+
+    let old_address = address_in(context, organization, &as_written(before)?)?.map(|old| old.folded());
+    if address_in(context, organization, &written)?.is_some_and(|new| Some(new.folded()) != old_address) {
         let email = check_address(context, organization, state)?;
         if user::find_as_written(rows, account, email.as_str())?.is_some_and(|holder| holder != id) {
             return Err(Rejection::EmailTaken);
         }
     }
     Ok(written)
+}
+
+/// Its `emails`, or else a `userName` that is an address at a verified domain.
+fn address_in(
+    context: &Context<'_>,
+    organization: GroupId,
+    written: &ScimUser,
+) -> Result<Option<Email>, Rejection> {
+    match (&written.email, Email::stored(written.user_name.as_str())) {
+        (None, Ok(name)) if domains::has_address(context.rows, context.account, organization, &name)? => {
+            Ok(Some(name))
+        }
+        (email, _) => Ok(email.clone()),
+    }
 }
 
 fn update_profile(
@@ -331,6 +361,7 @@ fn update_profile(
 ) -> Result<(), Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     let before = user::existing(rows, account, id)?;
+    let email = address_in(context, organization, written)?.or_else(|| before.email.clone());
 
     // With an address elsewhere, she has left the organization's mailboxes, and a new one there would take her over.
     let is_at_domain = |email: Option<&Email>| {
@@ -339,13 +370,13 @@ fn update_profile(
     let is_own = members::was_created_by(rows, account, organization, id)
         && members::is_member(rows, account, organization, id)
         && is_at_domain(before.email.as_ref())?
-        && is_at_domain(written.email.as_ref())?
+        && is_at_domain(email.as_ref())?
         && !members::has_anything_outside(rows, account, organization, id)?;
     if !is_own {
         return Ok(());
     }
 
-    let ScimUser { email, first_name, last_name, .. } = written.clone();
+    let ScimUser { first_name, last_name, .. } = written.clone();
     let email = if has_own_way_in(rows, account, organization, id)? { before.email.clone() } else { email };
     let new_address =
         email.clone().filter(|new| before.email.as_ref().map(Email::folded) != Some(new.folded()));

@@ -54,7 +54,7 @@ fn count_step(users: usize) -> usize {
 #[test]
 fn a_new_user_takes_few_accesses() {
     let each = (count_step(20) - count_step(10)) / 10;
-    // 35 of them give the role and the groups their audit records, and 7 decide whether the logins may link an account in an
-    // application.
+    // 35 of them give the role and the groups their audit records, 7 decide whether the logins may link an account in an
+    // application, and 2 whether the account has organizations.
     assert!(each <= 103, "{each}");
 }

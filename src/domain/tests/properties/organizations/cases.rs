@@ -5,8 +5,12 @@ use super::world::{
     id_of, label, role, session_of, user_of,
 };
 use super::{backup, restore, team};
-use crate::directory::{GroupChanges, Provision};
-use crate::end_date::EndDateCommand;
+use crate::audit::by_organization::Index;
+use crate::audit::in_files::Files;
+use crate::audit::search::{InRows, Wanted};
+use crate::audit::{self, Chain, Observation, Trail};
+use crate::directory::{GroupChanges, Provision, UserState};
+use crate::end_date::{self, EndDateCommand};
 use crate::federation::Denial;
 use crate::openid::OpenIdCommand;
 use crate::openid::assurance::Assurance;
@@ -23,8 +27,8 @@ use crate::slug::Slug;
 use crate::tests::growth::count_rows;
 use crate::user::UserStatus;
 use crate::{
-    Action, Actor, GroupId, Lifetime, PasswordHash, Permission, Principal, Rejection, Reply, SessionId,
-    UserId, purge,
+    Action, Actor, GroupId, Lifetime, Origin, PasswordHash, Permission, Principal, Rejection, Reply,
+    SessionId, UserId, purge,
 };
 
 fn invite(address: &str) -> Change {
@@ -75,6 +79,120 @@ fn each_way_of_leaving_ends_that_access_at_once_and_no_other() {
             assert!(world.is_live(session_of(&browser)), "{way}");
             world.finish_jobs();
         }
+    }
+}
+
+#[test]
+fn sessions_that_a_provider_has_set_aside_end_only_when_their_user_leaves_the_browser() {
+    type Step = fn(&mut World, &Actor) -> Result<(), Rejection>;
+    fn end(browser: &Actor) -> Action {
+        Action::EndSession { session: session_of(browser) }
+    }
+    let steps: [(&str, bool, Step); 6] = [
+        ("revoked", true, |world, browser| world.run(end(browser)).map(drop)),
+        ("she returns", true, |world, browser| {
+            world.sign_in_again(session_of(browser), CONSULTANT).map(drop)
+        }),
+        ("another user", false, |world, browser| world.sign_in_again(session_of(browser), GUS).map(drop)),
+        ("signed out", false, |world, browser| world.execute(browser, end(browser)).map(drop)),
+        ("she returns and signs out", false, |world, browser| {
+            let own = world.sign_in_again(session_of(browser), CONSULTANT)?;
+            world.execute(&own, end(&own)).map(drop)
+        }),
+        ("revoked and signed out", false, |world, browser| {
+            world.run(end(browser))?;
+            let sign_out =
+                OpenIdCommand::SignOutExpired { user: user_of(browser), browser: session_of(browser) };
+            world.run(Action::OpenId(sign_out)).map(drop)
+        }),
+    ];
+
+    for (name, is_kept, step) in steps {
+        let mut world = World::new();
+        world.connect(ACME, CONSULTANT).unwrap();
+        let by_password = world.sign_in(CONSULTANT).unwrap();
+        let in_globex = world.open_application(&by_password, Some(GLOBEX)).unwrap();
+        let as_herself = world.sign_in_again_at(session_of(&by_password), ACME, CONSULTANT).unwrap();
+        let as_other = world.sign_in_again_at(session_of(&as_herself), ACME, "new@acme.example").unwrap();
+        assert!(world.is_live(in_globex) && !world.is_live(session_of(&as_herself)));
+
+        step(&mut world, &as_other).unwrap();
+
+        assert_eq!(world.is_live(in_globex), is_kept, "{name}");
+    }
+}
+
+#[test]
+fn scim_undoes_no_removal_and_no_end_date() {
+    const ADDRESS: &str = "new@acme.example";
+    let set_active = |world: &mut World, user, is_active| {
+        let state = describe_user(ADDRESS, Some(is_active));
+        world.provision(ACME, Provision::UpdateUser { user, state }).unwrap();
+        world.is_member(ACME, user)
+    };
+    let mut world = World::new();
+    let user = create_by_scim(&mut world, ADDRESS);
+    let member = Principal::User(user);
+    let expires_at = Some(world.now.plus(Lifetime::from_secs(60)));
+    world.run(Action::EndDate(EndDateCommand::AddMember { group: ACME.id(), member, expires_at })).unwrap();
+
+    assert!(!set_active(&mut world, user, false) && set_active(&mut world, user, true));
+    assert_eq!(end_date::of_member(&world.rows, account(), ACME.id(), &member), Ok(expires_at));
+
+    let mut expired = world.clone();
+    set_active(&mut expired, user, false);
+    expired.now = expired.now.plus(Lifetime::from_secs(60));
+    world.run(Change::RemoveMember { user }.to(ACME.id())).unwrap();
+
+    for world in [&mut world, &mut expired] {
+        assert!(!set_active(world, user, false) && !set_active(world, user, true));
+        world.provision(ACME, Provision::DeleteUser { user }).unwrap();
+        let again =
+            Provision::CreateUser { user: UserId::new(world.new_id()), state: describe_user(ADDRESS, None) };
+        assert!(matches!(world.provision(ACME, again), Err(Rejection::Invalid { .. })));
+
+        world.run(Change::SetMember { user, grant: grant(&[], false) }.to(ACME.id())).unwrap();
+        assert!(!set_active(world, user, false) && set_active(world, user, true));
+    }
+}
+
+#[test]
+fn the_audit_log_of_an_organization_has_full_pages_and_reads_only_its_blocks() {
+    let mut world = World::new();
+    let noise = Observation {
+        trail: Trail::Acts,
+        by: Actor::System,
+        origin: Origin::default(),
+        action: "user.update".to_owned(),
+        target: organization::target(ACME.id()).to_string(),
+        success: true,
+        detail: String::new(),
+        count: 1,
+        used: None,
+    };
+    for (blocks, person) in [(3, STRANGER), (0, GUS), (2, STAFF)] {
+        for _ in 0..4 * blocks {
+            world.run(Action::Observe(vec![noise.clone(); 256])).unwrap();
+        }
+        world.run(Change::SetMember { user: id_of(person), grant: grant(&[], false) }.to(ACME.id())).unwrap();
+    }
+    let mut expected = audit::list(&world.rows, account(), Trail::Acts, 0, usize::MAX).unwrap();
+    expected.retain(|one| one.action.starts_with("organization.") && one.target.starts_with(&noise.target));
+    expected.reverse();
+    let head = audit::head(&world.rows, account(), Trail::Acts).unwrap();
+    let mut files = Files::default();
+    files.release(&mut world.rows, Chain { account: account(), trail: Trail::Acts }, head.sequence - 1);
+    let index = Index::read(&world.rows, account(), ACME.id()).unwrap();
+
+    for limit in [1, 2, 3, 50] {
+        let mut records = files.and(InRows { rows: &world.rows, account: account(), trail: Trail::Acts });
+        let mut before = None;
+        for chunk in expected.chunks(limit) {
+            let page = index.page(&mut records, &head, &Wanted::default(), before, limit).unwrap();
+            assert_eq!(page.records, chunk);
+            before = page.next;
+        }
+        assert_eq!((before, Vec::from_iter(records.read.into_keys())), (None, vec![0, 3, 5]));
     }
 }
 
@@ -251,6 +369,22 @@ fn scim_moves_no_user_with_a_password_to_another_address() {
 }
 
 #[test]
+fn scim_changes_a_profile_only_until_its_user_joins_another_organization() {
+    let mut world = World::new();
+    let user = create_by_scim(&mut world, "new@acme.example");
+    let rename = |world: &mut World, address| {
+        let state = UserState { email: None, ..describe_user(address, None) };
+        world.provision(ACME, Provision::UpdateUser { user, state }).unwrap();
+        world.find_user(address)
+    };
+    assert_eq!(rename(&mut world, "next@acme.example"), Some(user));
+
+    world.run(Change::SetMember { user, grant: grant(&[], false) }.to(GLOBEX.id())).unwrap();
+
+    assert_eq!(rename(&mut world, "last@acme.example"), None);
+}
+
+#[test]
 fn the_scim_key_of_a_disabled_administrator_is_rejected() {
     let mut world = World::new();
     world.run(Action::SetUserStatus { user: id_of(ANN), status: UserStatus::Disabled }).unwrap();
@@ -330,7 +464,8 @@ fn a_deleted_organization_leaves_its_users_and_keeps_its_slug() {
     let keys = world.rows.rows.keys().filter_map(|key| split_key_of(account(), key));
     let left: Vec<_> = keys.filter(|(_, rest)| has_id(rest)).map(|(tag, _)| tables::name_of(tag)).collect();
     assert!(
-        left.iter().all(|name| ["GROUP_OWNER", "TOMBSTONE", "PROVIDER_STATE"].contains(name)),
+        left.iter()
+            .all(|name| ["GROUP_OWNER", "ORGANIZATION_AUDIT", "TOMBSTONE", "PROVIDER_STATE"].contains(name)),
         "{left:?}"
     );
     assert!(world.find_user("0@acme.example").is_some());

@@ -222,6 +222,26 @@ impl World {
         self.open_browser(callback)
     }
 
+    /// The same in a browser that is signed in already.
+    pub(super) fn sign_in_again_at(
+        &mut self,
+        before: SessionId,
+        customer: Customer,
+        address: &str,
+    ) -> Result<Actor, Rejection> {
+        let Action::OpenSession(new) = self.callback(customer, address, address) else { unreachable!() };
+        self.open_browser(Action::OpenId(OpenIdCommand::SignInBrowser { before, new }))
+    }
+
+    /// The same with the password.
+    pub(super) fn sign_in_again(&mut self, before: SessionId, person: Person) -> Result<Actor, Rejection> {
+        let user = id_of(person);
+        let password = user::find_password(&self.rows, account(), user)?.ok_or(Rejection::BadCredentials)?;
+        let proof = Proof::Password { user, revision: password.revision };
+        let Action::OpenSession(new) = self.new_browser(proof) else { unreachable!() };
+        self.open_browser(Action::OpenId(OpenIdCommand::SignInBrowser { before, new }))
+    }
+
     pub(super) fn callback(&mut self, customer: Customer, subject: &str, address: &str) -> Action {
         let assertion = self.assert(customer, subject, address);
         let step = Step::Callback { new_user: UserId::new(self.new_id()), wanted: Wanted::Nothing };

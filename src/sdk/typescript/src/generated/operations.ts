@@ -2818,8 +2818,8 @@ export abstract class Operations {
    * Reads the audit log of an organization, newest first
    *
    * It has the events `organization.*` about this organization. The account's staff appear without a name or an IP
-   * address. A page scans a limited part of the account's log, so it can be short or empty and still have a
-   * `next`. Permission: `iam:organizations:read`, except for the organization's administrators.
+   * address. With `action`, a page can be short or empty and still have a `next`. Permission:
+   * `iam:organizations:read`, except for the organization's administrators.
    */
   listOrganizationAudit(organization: string, query?: t.ListOrganizationAuditQuery, options?: c.ReadOptions): c.Call<t.OrganizationAuditRecordPage> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/organizations/${organization}/audit`, query, queryKeys: ["action", "since", "until", "limit", "cursor"], response: "json" }, options);

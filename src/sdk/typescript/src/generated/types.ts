@@ -4458,6 +4458,12 @@ export interface NewOrganizationDirectoryWithKey {
   created_at: string;
   /** The directory's ID. */
   id: string;
+  /** Why that request failed. */
+  last_error?: string;
+  /** When a request last failed (RFC 3339). */
+  last_error_at?: string;
+  /** When it last sent a request (RFC 3339), to about a minute. */
+  last_request_at?: string;
   /** The name that its administrators gave it. */
   name: string;
   /** The base URL of SCIM. */
@@ -5022,6 +5028,12 @@ export interface OrganizationDirectory {
   created_at: string;
   /** The directory's ID. */
   id: string;
+  /** Why that request failed. */
+  last_error?: string;
+  /** When a request last failed (RFC 3339). */
+  last_error_at?: string;
+  /** When it last sent a request (RFC 3339), to about a minute. */
+  last_request_at?: string;
   /** The name that its administrators gave it. */
   name: string;
   /** The base URL of SCIM. */
