@@ -78,7 +78,7 @@ RUNS = {
     "access": (access.access, "who may use an application, among USERS (300000): first pages, and CSV exports"),
     "forward_auth": (forward_auth.forward_auth, "forward auth with a session's cookie against a permission check"),
     "policies": (policies.policies, "introspection and forward auth with 100 access policies against none; also OLD=FILE"),
-    "organizations": (organizations.organizations, "sign-ins, tokens and lists among ORGANIZATIONS (100000) against 200"),
+    "organizations": (organizations.organizations, "sign-ins, tokens and lists among ORGANIZATIONS (100000) against 200; also OLD=FILE"),
     "ldap": (ldap.ldap, "LDAP searches against slapd, and binds against sign-ins"),
     "ldap_sync": (ldap_sync.ldap_sync, "the first sync and an idle poll of an LDAP provider with SIZES (3000,30000) users"),
     "introspect": (tokens.introspect, "introspection: a known token to a bare route, new ones to EdDSA alone"),

@@ -12,8 +12,9 @@ from urllib.parse import urlencode
 import fill
 import seed
 from bindings import Side
+from earlier import find_earlier
 from figures import settle
-from load import ROUNDS, SPAN, Ask, Saw, bearer, ratio, rounds, wrk
+from load import ROUNDS, SPAN, Ask, bearer, ratio, rounds, wrk
 from openid import CONNECTIONS, FORM, Provider, is_es256
 from processes import rss_mb
 from table import Table
@@ -65,25 +66,49 @@ class Product(Side):
     def post(self, connection: fill.Connection, path: str, body: object) -> None:
         connection.post(f"{self.account.base}/organizations{path}", json.dumps(body), self.account.root)
 
-    def build_requests(self) -> dict[str, Ask]:
-        provider = Provider(self.leader.url, self.account, f"/oidc/{self.account.id}")
-        provider.sign_in()
-        client = provider.client(organizations="required")
-        tokens = provider.tokens(client)
-        introspection = urlencode(client | {"token": tokens["access_token"]})
-        credentials = json.dumps({"login": "dev", "password": seed.PASSWORD})
-        json_type = {"content-type": "application/json"}
 
-        return {
-            "sign-in form": Ask("GET", provider.form(client), lambda text: b'name="password"' in text),
-            "password": Ask("POST", f"{self.account.base}/sign-in", lambda body: body["access_token"], json_type, credentials),
-            "refresh": provider.granting(client, is_es256, grant_type="refresh_token", refresh_token=tokens["refresh_token"]),
-            "introspection": Ask("POST", f"{provider.path}/introspect", lambda body: body["org_id"], FORM, introspection),
-            "first page of the list": Ask("GET", f"{self.account.base}/organizations", lambda body: body["next"], bearer(self.account.root)),
+def build_requests(side: Side, **settings: str) -> dict[str, Ask]:
+    """`settings` are those of the application."""
+    provider = Provider(side.leader.url, side.account, f"/oidc/{side.account.id}")
+    provider.sign_in()
+    client = provider.client(**settings)
+    tokens = provider.tokens(client)
+    introspection = urlencode(client | {"token": tokens["access_token"]})
+    claim = "org_id" if settings else "active"
+    credentials = json.dumps({"login": "dev", "password": seed.PASSWORD})
+    json_type = {"content-type": "application/json"}
+
+    return {
+        "sign-in form": Ask("GET", provider.form(client), lambda text: b'name="password"' in text),
+        "password": Ask("POST", f"{side.account.base}/sign-in", lambda body: body["access_token"], json_type, credentials),
+        "refresh": provider.granting(client, is_es256, grant_type="refresh_token", refresh_token=tokens["refresh_token"]),
+        "introspection": Ask("POST", f"{provider.path}/introspect", lambda body: body[claim], FORM, introspection),
+    }
+
+
+def build_product_requests(side: Product) -> dict[str, Ask]:
+    first_page = Ask("GET", f"{side.account.base}/organizations", lambda body: body["next"], bearer(side.account.root))
+    audit_log = Ask("GET", f"{side.account.base}/organizations/acme/audit", lambda body: body["items"], bearer(side.account.root))
+    return build_requests(side, organizations="required") | {"first page of the list": first_page, "audit log of one": audit_log}
+
+
+def compare(table: Table, sides: dict[str, tuple[Side, dict[str, Ask]]]) -> None:
+    """The first side is the reference of the second."""
+    (reference, (_, names)), (ours, _) = sides.items()
+    for name in names:
+        loads = {
+            label: partial(wrk, side.leader.url, requests[name], CONNECTIONS, SPAN / 2, [side.leader.pid])
+            for label, (side, requests) in sides.items()
         }
+        seen = rounds(loads, 2 * ROUNDS)
+        table.add(f"{name}: {reference}", seen[reference])
+        table.add(f"{name}: {ours}", seen[ours], ratio(seen[ours], seen[reference]), at_least=0.9)
 
-    def measure(self, request: Ask) -> Saw:
-        return wrk(self.leader.url, request, CONNECTIONS, SPAN / 2, [self.leader.pid])
+
+def compare_with_earlier(bench: Any, earlier: Any, table: Table) -> None:
+    with Cluster(earlier, bench.port, 1, **ADMIN, **CHEAP) as before, Cluster(bench, bench.port + 10, 1, **ADMIN, **CHEAP) as now:
+        old, new = Side(before), Side(now)
+        compare(table, {"OLD": (old, build_requests(old)), "without organizations": (new, build_requests(new))})
 
 
 def organizations(bench: Any) -> None:
@@ -95,9 +120,8 @@ def organizations(bench: Any) -> None:
         table.add("memory of an organization", ratio=many.add_organizations(MANY - 1), unit="bytes")
         table.add("memory of a domain with a provider", ratio=many.add_providers(MANY // WITH_PROVIDER), unit="bytes")
 
-        of_few, of_many = few.build_requests(), many.build_requests()
-        for name in of_few:
-            seen = rounds({"few": partial(few.measure, of_few[name]), "many": partial(many.measure, of_many[name])}, 2 * ROUNDS)
-            table.add(f"{name}: few", seen["few"])
-            table.add(f"{name}: many", seen["many"], ratio(seen["many"], seen["few"]), at_least=0.9)
+        compare(table, {"few": (few, build_product_requests(few)), "many": (many, build_product_requests(many))})
+
+    if earlier := find_earlier(bench):
+        compare_with_earlier(bench, earlier, table)
     table.finish()

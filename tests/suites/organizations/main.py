@@ -141,6 +141,7 @@ class Story:
 
         employee = self.meet("nia@acme.test")
         user = {"userName": employee.email, "name": {"givenName": "Nia", "familyName": "Okafor"}}
+        send("POST", "/Users", {"userName": "nia@globex.test"}, 400)
         user_id = send("POST", "/Users", user, 201).json()["id"]
         send("POST", "/Groups", {"displayName": "Finance", "members": [{"value": user_id}]}, 201)
 
@@ -148,6 +149,7 @@ class Story:
         administrator.follow("Edit: Finance")
         administrator.page.get_by_label("viewer").check()
         administrator.press("Save changes")
+        administrator.sees("Last error")
         administrator.review("scim")
 
         employee.start_sso()
@@ -207,6 +209,10 @@ class Story:
         administrator.follow("Manage")
         administrator.sees("Acme requires SSO")
         administrator.review("requires-sso")
+
+        administrator.switch_to("acme")
+        administrator.follow("Continue with Okta")
+        administrator.is_in("acme", ["editor"])
 
 
 def tour(administrator: Customer) -> None:
