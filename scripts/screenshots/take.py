@@ -147,6 +147,9 @@ def photograph_sample(console: Console) -> None:
     console.open("/branding")
     console.photograph("images/branding.png", "h1", "main .cards")
 
+    console.open("/themes/trailhead")
+    console.photograph("images/theme.png", "h1", "main .theme-editor", max_height=770)
+
     console.open("/invitations")
     console.photograph("images/invitations.png", "h1", "#list")
 

@@ -75,10 +75,12 @@ impl Api {
     pub fn surfaces(&self) -> Result<Vec<Surface>, RouteConflict> {
         let create_surface = |prefix, routes| Routes::new(routes).map(|routes| routes.surface(self, prefix));
         let as_openid = |surface: Surface| surface.render(openid::render).shared(openid::is_shared);
+        let app = Arc::clone(&self.app);
 
         let mut all = vec![
             create_surface("/v1", native::routes())?
                 .also_shared(native::status_lists::is_list)
+                .also_allowing(move |path, origin| openid::own_sign_in::allows_origin(&app, path, origin))
                 .slow(native::reads_application),
             create_surface("/iam", iam::routes())?.render(problem::detail),
             create_surface("/api/v1", keystone::routes())?

@@ -37,7 +37,7 @@ pub fn compressed_page(
 }
 
 /// Not generic, so that it is compiled once.
-fn page_of(
+pub(crate) fn page_of(
     status: StatusCode,
     text: askama::Result<String>,
     policy: &'static str,

@@ -31,6 +31,12 @@ pub(super) static LOGO_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
     Asset::new(text, "text/javascript; charset=utf-8", "logo.js")
 });
 
+/// The same on the page of a theme.
+pub(super) static THEME_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
+    let text = concat!(include_str!("pages/console.js"), "{\n", include_str!("pages/theme.js"), "}\n");
+    Asset::new(text, "text/javascript; charset=utf-8", "theme.js")
+});
+
 /// The style sheet of pages outside the console. A proxy may block `/console`.
 pub(super) static PUBLIC_STYLE: LazyLock<Asset> = LazyLock::new(|| Asset {
     text: STYLE.text(),
@@ -73,6 +79,7 @@ async fn asset(_: &Api, call: &Call, file: &str) -> Answer {
         Some((_, "css")) => &STYLE,
         Some((_, "js")) => &SCRIPT,
         Some((_, "logo.js")) => &LOGO_SCRIPT,
+        Some((_, "theme.js")) => &THEME_SCRIPT,
         Some(_) | None => return Err(Problem::not_found("There is no such file.")),
     };
     let encoding = Encoding::for_file(&call.headers);

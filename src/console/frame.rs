@@ -81,7 +81,7 @@ pub(super) const LINKS: &str = "links";
 
 /// Scripts and styles may come only from this node, and only our own Trusted Types policy may turn text into markup.
 pub(super) const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
-    connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'; \
+    font-src 'self'; connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'; \
     require-trusted-types-for 'script'; trusted-types console";
 /// The code of a problem that only an operator can solve.
 pub(super) const NO_ADDRESS: &str = "no_address";

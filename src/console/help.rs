@@ -80,6 +80,7 @@ const TOPICS: &[(&str, &str)] = &[
     ("/webhooks", "docs/administer/webhooks.md"),
     ("/new-webhook", "docs/administer/webhooks.md"),
     ("/branding", "docs/administer/branding.md"),
+    ("/themes", "docs/administer/themes.md"),
     ("/mail", "docs/administer/branding.md"),
     ("/sms", "docs/administer/mfa.md"),
     ("/settings?tab=mfa", "docs/administer/mfa.md"),

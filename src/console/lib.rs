@@ -64,6 +64,7 @@ mod signed_in;
 mod sms;
 mod start;
 mod statistics;
+mod themes;
 mod time;
 mod undo;
 mod upload;
@@ -135,6 +136,7 @@ pub fn routes() -> Vec<Route> {
         mail::routes(),
         sms::routes(),
         branding::routes(),
+        themes::routes(),
         configurations::routes(),
         settings::routes(),
         cluster::routes(),

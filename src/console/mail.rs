@@ -2,7 +2,7 @@
 
 mod delivery;
 mod labels;
-mod preview;
+pub(super) mod preview;
 mod server;
 mod support;
 mod texts;

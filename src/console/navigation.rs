@@ -36,6 +36,7 @@ pub(super) enum Section {
     Audit,
     Webhooks,
     Branding,
+    Themes,
     Mail,
     Settings,
     /// The nodes and accounts, for operators.
@@ -143,6 +144,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
         "Account",
         &[
             link(Section::Branding, "/branding", "Branding", "drop", permission::READ_SETTINGS),
+            link(Section::Themes, "/themes", "Themes", "browser", permission::READ_SETTINGS),
             link(Section::Mail, "/mail", "Email", "mail", permission::READ_USERS),
             link(Section::Settings, "/settings", "Settings", "settings", permission::READ_SETTINGS),
         ],

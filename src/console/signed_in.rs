@@ -23,6 +23,7 @@ use crate::app::openid::IssuerUrls;
 use crate::app::openid::authorize::Browser;
 use crate::app::{App, Caller, Failure, Request};
 use crate::auth::token;
+use crate::domain::openid::own_page;
 use crate::domain::{AccountId, Lifetime, Principal, Rejection, Timestamp, session};
 use crate::http::problem::Problem;
 use crate::http::{limit, query};
@@ -95,7 +96,8 @@ impl SignedIn {
         let now = api.app.now(&view);
         let used = cookie(call, &cookie_name(is_secure(&issuer), &used_name(account))).unwrap_or_default();
         let signed_out = || sign_in_first(call, &issuer, account, "You are signed out.", false);
-        let browser = browser.filter(|browser| is_new(browser, now)).ok_or_else(signed_out)?;
+        let browser =
+            browser.filter(|browser| is_usable((&view, account), browser, now)).ok_or_else(signed_out)?;
         if now >= api.app.last_use(&view, account, &browser, used)?.plus(UNUSED) {
             return Err(signed_out());
         }
@@ -207,8 +209,9 @@ fn used_name(account: AccountId) -> String {
     format!("used-{account}")
 }
 
-fn is_new(browser: &Browser, now: Timestamp) -> bool {
-    now < browser.authenticated_at.plus(LONGEST)
+/// A sign-in on an application's own page is only for applications.
+fn is_usable((rows, account): (&View, AccountId), browser: &Browser, now: Timestamp) -> bool {
+    now < browser.authenticated_at.plus(LONGEST) && !own_page::has_opened(rows, account, browser.session.id)
 }
 
 /// All users with a session in this browser, each in another account. The latest sign-in comes first.
@@ -216,7 +219,9 @@ pub(super) fn all_here(api: &Api, call: &Call, view: &View, is_secure: bool) -> 
     let mut found = Vec::new();
     for (account, secret) in cookies(call, is_secure) {
         let browser = api.app.browser(view, account, secret)?;
-        if let Some(browser) = browser.filter(|browser| is_new(browser, api.app.now(view))) {
+        if let Some(browser) =
+            browser.filter(|browser| is_usable((view, account), browser, api.app.now(view)))
+        {
             let caller = api.app.browser_caller(view, account, browser.session.id, call.address())?;
             found.push((browser.authenticated_at, caller));
         }

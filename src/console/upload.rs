@@ -18,6 +18,8 @@ use crate::http::query::encode;
 
 /// The name of the file field for SAML metadata.
 pub(super) const METADATA_FILE: &str = "metadata_file";
+/// The same for an image or a font of a theme, whose name is kept too.
+const THEME_FILE: &str = "theme_file";
 /// The name of a certificate's file field is that of its text field, followed by one of these.
 pub(super) const ADDED_CERTIFICATE: &str = ".add";
 pub(super) const REPLACING_CERTIFICATE: &str = ".replace";
@@ -59,6 +61,10 @@ fn rewrite(body: &[u8], boundary: &str) -> Option<String> {
         let head = String::from_utf8_lossy(head);
         let name = head.split_once(" name=\"")?.1.split('"').next()?;
         add_part(&mut pairs, name, content)?;
+        if name == THEME_FILE {
+            let file = head.split_once(" filename=\"").and_then(|(_, rest)| rest.split('"').next());
+            pairs.push((format!("{THEME_FILE}_name"), file.unwrap_or_default().to_owned()));
+        }
         rest = after;
     }
 
@@ -79,7 +85,7 @@ fn add_part(pairs: &mut Vec<(String, String)>, name: &str, content: &[u8]) -> Op
     }
 
     let value = match name {
-        "logo" => STANDARD.encode(content),
+        "logo" | THEME_FILE => STANDARD.encode(content),
         METADATA_FILE => decode_text(content),
         _ => String::from_utf8(content.to_vec()).ok()?,
     };

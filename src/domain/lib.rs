@@ -390,6 +390,8 @@ pub enum Action {
     AccessReview(access_review::AccessReviewCommand),
     /// Organizations, with their members, domains, providers and SCIM clients.
     Organization(organization::OrganizationCommand),
+    /// The themes of the hosted pages.
+    Theme(openid::theme::ThemeCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

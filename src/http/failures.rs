@@ -393,6 +393,7 @@ impl From<Rejection> for Problem {
             | Rejection::WouldLockOut(_)
             | Rejection::OrganizationLockOut(_)
             | Rejection::DomainTaken
+            | Rejection::ThemeInUse(_)
             | Rejection::DomainNotVerified
             | Rejection::GroupCycle
             | Rejection::ResourceCycle

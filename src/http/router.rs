@@ -39,6 +39,9 @@ pub type IsSlow = fn(&str) -> bool;
 /// The longest body of a request with this path and these headers, in bytes.
 pub type FindBodyLimit = Box<dyn Fn(&str, &HeaderMap) -> usize + Send + Sync>;
 
+/// Whether scripts of an origin may read a path, whatever the settings say.
+type AllowsOrigin = Box<dyn Fn(&str, &str) -> bool + Send + Sync>;
+
 /// All paths below one prefix: their filter and the format of their errors.
 pub struct Surface {
     prefix: &'static str,
@@ -52,6 +55,7 @@ pub struct Surface {
     headers: &'static [(&'static str, &'static str)],
     is_shared: Option<IsShared>,
     is_also_shared: IsShared,
+    allows_origin: Option<AllowsOrigin>,
     allows_credentials: IsShared,
     is_page: bool,
     is_probe: bool,
@@ -83,6 +87,7 @@ impl Surface {
             headers: &[],
             is_shared: None,
             is_also_shared: |_| false,
+            allows_origin: None,
             allows_credentials: |_| false,
             is_page: false,
             is_probe: false,
@@ -141,6 +146,13 @@ impl Surface {
     #[must_use]
     pub fn also_shared(mut self, is_shared: IsShared) -> Self {
         self.is_also_shared = is_shared;
+        self
+    }
+
+    /// Lets scripts read a path if `allows` accepts it and their origin. For other requests, the settings decide.
+    #[must_use]
+    pub fn also_allowing(mut self, allows: impl Fn(&str, &str) -> bool + Send + Sync + 'static) -> Self {
+        self.allows_origin = Some(Box::new(allows));
         self
     }
 
@@ -243,6 +255,16 @@ impl Surface {
     /// Whether scripts of every origin may read this path; `None` if the settings decide.
     pub(super) fn is_shared(&self, path: &str) -> Option<bool> {
         if (self.is_also_shared)(path) { Some(true) } else { self.is_shared.map(|is_shared| is_shared(path)) }
+    }
+
+    /// What replaces the CORS settings for this request.
+    pub(super) fn find_cors(
+        &self,
+        path: &str,
+        origin: Option<&warp::http::HeaderValue>,
+    ) -> Option<super::cors::Cors> {
+        let origin = origin?.to_str().ok()?;
+        (self.allows_origin.as_ref()?)(path, origin).then(|| super::cors::Cors::new([origin.to_owned()]))
     }
 
     pub(super) const fn headers(&self) -> &'static [(&'static str, &'static str)] {

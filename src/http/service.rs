@@ -148,7 +148,10 @@ impl Edge {
                 Cors::shared().grant(Some(&HeaderValue::from_static("*")), response.headers_mut());
             }
             Some(false) => {}
-            None => self.cors.grant(origin.as_ref(), response.headers_mut()),
+            None => {
+                let own = surface.and_then(|surface| surface.find_cors(uri.path(), origin.as_ref()));
+                own.as_ref().unwrap_or(&self.cors).grant(origin.as_ref(), response.headers_mut());
+            }
         }
         if asked == Method::HEAD {
             response = without_body(response);
@@ -192,7 +195,11 @@ impl Edge {
         let preflight = match surface.and_then(|surface| surface.is_shared(parts.uri.path())) {
             Some(true) => Cors::shared().preflight(&parts.method, &parts.headers),
             Some(false) => None,
-            None => self.cors.preflight(&parts.method, &parts.headers),
+            None => self.cors.preflight(&parts.method, &parts.headers).or_else(|| {
+                surface?
+                    .find_cors(parts.uri.path(), parts.headers.get(ORIGIN))?
+                    .preflight(&parts.method, &parts.headers)
+            }),
         };
         // A preflight request does not have the headers that the gate checks.
         if let (None, Some(surface)) = (&preflight, surface) {

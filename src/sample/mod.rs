@@ -14,6 +14,7 @@ mod governance;
 mod lifecycle;
 mod provider;
 mod services;
+mod themes;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -46,6 +47,7 @@ pub(crate) async fn fill(config: Config, password: Secret<String>) -> Result<(),
 async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) -> Result<(), Failure> {
     let administrator = Administrator::sign_in(node.http_address(), password).await?;
     administrator.configure().await?;
+    administrator.create_themes().await?;
     let staff = Staff::hire(node.app()).await?;
     administrator.restrict_access().await?;
     administrator.create_policies().await?;

@@ -22,6 +22,7 @@ mod provisioning;
 mod resources;
 mod sign_in;
 mod sms;
+mod themes;
 mod token_service;
 mod webhooks;
 
@@ -178,6 +179,8 @@ async fn a_node_answers_as_the_document_says() {
     sms::ask_all(&mut asker).await;
     factors::ask_all(&mut asker).await;
     applications::ask_all(&mut asker).await;
+    themes::ask_all(&mut asker).await;
+    themes::ask_for_own_page(&mut asker).await;
     factors::ask_passkeys(&mut asker).await;
     mail::ask_all(&mut asker).await;
     links::ask_all(&mut asker).await;

@@ -156,6 +156,9 @@ impl Things {
             self.renew_provisioning(client, route).await;
             return;
         }
+        if route.pattern.contains("{theme}") {
+            return renew_theme(client, &self.account).await;
+        }
         if route.pattern.contains("{network}") || route.pattern.contains("{policy}") {
             return renew_access_policy(client, &self.account).await;
         }
@@ -331,6 +334,9 @@ impl Things {
             .replace("{list}", "00000000000000000000000000000000")
             .replace("{mail}", "1-0")
             .replace("{network}", "sample")
+            .replace("{theme}", "sample")
+            .replace("files/{file}", "files/logo.png")
+            .replace("{handle}", "expired")
             .replace("{policy}", "sample")
             .replace("{address}", "203.0.113.7")
             .replace("{alert}", &self.alert)
@@ -398,6 +404,9 @@ impl Things {
             ("POST", "access-reviews/{review}/decisions") => {
                 json!({"items": [{"id": "1-u-00000000-0000-4000-8000-000000000000", "decision": "keep"}]})
             }
+            ("POST", "sign-in-requests/{handle}/complete") => json!({"keep_signed_in": false}),
+            ("PUT", "themes/{theme}") => json!({"layout": "left"}),
+            ("PUT", "themes/{theme}/files/{file}") => json!({"content": "iVBORw0KGgo="}),
             ("PUT", "networks/{network}") => json!({"ranges": ["198.51.100.0/24"]}),
             ("PUT", "access-policies/{policy}") => json!({"applications": [], "require": "phr"}),
             ("PUT", "password-source") => json!({"kind": "okta", "url": "https://login.stories.test"}),
@@ -596,6 +605,12 @@ async fn renew_access_policy(client: &Client, account: &Account) {
     ] {
         assert!(account.send(client, 0, "PUT", path, body).await.status < 300);
     }
+}
+
+/// A theme with a file. Both differ from the sample requests.
+async fn renew_theme(client: &Client, account: &Account) {
+    support::themes::upload(client, account, "sample", "logo.png", support::themes::PNG).await.is(200);
+    account.send(client, 0, "PUT", "/themes/sample", json!({})).await.is(200);
 }
 
 /// The id of a group without members.

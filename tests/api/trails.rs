@@ -147,9 +147,10 @@ async fn every_route_that_changes_something_leaves_exactly_one_record() {
         // These take a code or an answer that is good once, and are told of in `factors` and `passkeys`.
         let takes_code =
             ["/confirm", "/recovery-codes", "/sign-in/factor", "/sign-in/passkey", "/factors/passkeys"];
-        // A device is remembered when somebody has shown a second factor on a page.
+        // A device is remembered when somebody has shown a second factor on a page. A sign-in request begins on one too.
         let takes_code = takes_code.iter().any(|end| route.pattern.ends_with(end))
-            || route.pattern.contains("{user}/devices");
+            || route.pattern.contains("{user}/devices")
+            || route.pattern.contains("/sign-in-requests/");
         // These need a server that takes mails, or an SMS gateway.
         let is_of_mails = [
             "/password-reset",

@@ -9,6 +9,7 @@ use support::client::Client;
 use support::console::{Page, Visitor};
 use support::harness::{Account, OPENID_BASE, Own, PASSWORD, World, eventually, unique};
 use support::phone::Phone;
+use support::themes;
 
 const DEFAULT: &str = "000000000001";
 const HOME: &str = "/console/cluster";
@@ -84,6 +85,27 @@ async fn no_role_makes_an_operator_and_some_may_only_look() {
     let page = visitor.send("POST", &add, &[("reason", "more")]).await;
     assert!(page.status == 403 && page.text.contains("requires MFA"), "{}", page.text);
     visitor.send("GET", &add, &[]).await.says("you have no factor yet");
+}
+
+#[tokio::test]
+async fn an_own_sign_in_page_is_no_way_to_the_rights_of_an_operator() {
+    let cluster = support::harness::Own::start(1, "").await;
+    let operator = token(&cluster.key_file());
+    let boss = admin(&cluster, &operator).await;
+    boss.role(&cluster, "all", &["*"]).await;
+    let mal = boss.user(&cluster, "mal", &["all"]).await;
+
+    let own_page = json!({"sign_in_url": themes::OWN_PAGE});
+    let application = support::openid::Application::of(&cluster, &boss, json!({})).await;
+    let path = boss.at(&format!("/clients/{}", application.id));
+    cluster.patch(0, &path).by(&mal.token).json(&own_page).await.is(403);
+    cluster.patch(0, &path).by(&boss.token).json(&own_page).await.is(200);
+
+    let mut visitor = Visitor { browser: Browser::new(&cluster), account: boss.id.clone() };
+    let handle = themes::begin(&mut visitor.browser, &application.request(&[])).await;
+    let url = themes::pass(&cluster, &boss, &handle, &boss.email).await;
+    support::openid::code_in(&visitor.browser.go("GET", &url, &[]).await.unwrap_err());
+    assert!(visitor.send("GET", HOME, &[]).await.path.contains("/sign-in"));
 }
 
 #[tokio::test]

@@ -60,6 +60,7 @@ mod setup;
 mod start;
 mod statistics;
 mod tenant_tokens;
+mod themes;
 mod user;
 mod users;
 mod webhooks;

@@ -127,6 +127,20 @@ async fn staff_offer_roles_add_members_and_find_them_from_the_user() {
 }
 
 #[tokio::test]
+async fn the_pages_of_an_organization_take_the_theme_of_the_application() {
+    let world = World::new();
+    let account = world.account().await;
+    furnish(&world, &account).await;
+    let theme = json!({"brand": {"name": "Trailhead"}, "css": "main { display: none }"});
+    account.send(&world, 0, "PUT", "/themes/shop", theme).await.is(201);
+    let client = json!({"id": "shop", "name": "Shop", "home_page": "https://shop.test/", "theme": "shop"});
+    account.send(&world, 0, "POST", "/clients", client).await.is(201);
+
+    let mut ann = Visitor::sign_in(&world, &account, "ann").await;
+    ann.get(&format!("{ACME}?client_id=shop")).await.says("Trailhead").says("/_portal.css?theme=shop");
+}
+
+#[tokio::test]
 async fn an_administrator_manages_the_members_of_her_own_organization_only() {
     let world = World::new();
     let account = world.account().await;

@@ -45,6 +45,7 @@ pub mod rodmena;
 pub mod scim;
 pub mod sms_gateway;
 pub mod status_lists;
+pub mod themes;
 pub mod tls;
 pub mod tokens;
 

@@ -9,6 +9,7 @@ use crate::fields::patterns::{REGISTERED_ID, RESOURCE_TYPE};
 /// A parameter of a path.
 pub(super) fn in_path(path: &str, name: &str) -> Value {
     const ID: &str = "2c9a3f8e-6d0b-4f5e-9a51-0d7c6f1f8b11";
+    const NAME: &str = "^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$";
     let is_rodmena = path.starts_with("/api/") && !path.starts_with("/api/v1/");
     let (about, example) = match name {
         "user" if is_rodmena => ("The user's name: 1 to 64 letters, digits and `_ - . @ + : |`.", "john_doe"),
@@ -54,6 +55,9 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "client" => ("The client's ID (`client_id` in OpenID Connect).", "orders"),
         "webhook" => ("The webhook's ID.", ID),
         "import" => ("The import's ID.", ID),
+        "theme" => ("The theme's name: 1 to 64 letters, digits and `_ - .`.", "shop"),
+        "file" => ("The file's name: 1 to 64 letters, digits and `_ - .`.", "logo.png"),
+        "handle" => ("The parameter `request` in the URL of the own sign-in page.", "the-handle"),
         "network" => ("The network's name: 1 to 64 letters, digits and `_ - .`.", "office"),
         "policy" => ("The access policy's name: 1 to 64 letters, digits and `_ - .`.", "mfa-outside"),
         "address" => ("An IPv4 or IPv6 address.", "203.0.113.7"),
@@ -86,7 +90,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         | "import" | "app_password" | "credential" => {
             json!({"type": "string", "format": "uuid"})
         }
-        "network" | "policy" => json!({"type": "string", "pattern": "^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$"}),
+        "network" | "policy" | "theme" | "file" => json!({"type": "string", "pattern": NAME}),
         "type" => json!({"type": "string", "pattern": RESOURCE_TYPE, "maxLength": 64}),
         "id" => json!({"type": "string", "pattern": REGISTERED_ID}),
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),

@@ -93,6 +93,18 @@ const EVENTS: &[Event] = &[
         .target("network/office")
         .changes()
         .done("{actor} changed the network {name}: {changes} | {actor} changed the network {name}"),
+    Event::new("theme.create", "Theme created", "drop")
+        .target("theme/shop")
+        .changes()
+        .done("{actor} created the theme {name}"),
+    Event::new("theme.delete", "Theme deleted", "drop")
+        .target("theme/shop")
+        .changes()
+        .done("{actor} deleted the theme {name}"),
+    Event::new("theme.update", "Theme changed", "drop")
+        .target("theme/shop")
+        .changes()
+        .done("{actor} changed the theme {name}: {changes} | {actor} changed the theme {name}"),
     Event::new("openid-key.add", "OIDC signing keys created", "key")
         .done("{actor} created the OIDC signing keys"),
     Event::new("openid-key.reseal", "OIDC signing key re-encrypted", "key")

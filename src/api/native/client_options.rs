@@ -141,6 +141,14 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     organization_sign_up: Option<bool>,
+    /// The name of its theme.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    theme: Option<String>,
+    /// Its own sign-in page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    sign_in_url: Option<String>,
     /// Whether the client's URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -181,6 +189,8 @@ impl OptionsView {
             keeps_no_accounts: options.keeps_no_accounts.then_some(true),
             organizations: (mode != Mode::Off).then(|| mode.name().to_owned()),
             organization_sign_up: options.organizations.allows_sign_up.then_some(true),
+            theme: options.theme.as_ref().map(ToString::to_string),
+            sign_in_url: options.sign_in_url.as_ref().map(ToString::to_string),
             allow_http: integration.allows_http.then_some(true),
             recipe: integration.recipe.as_ref().map(ToString::to_string),
             contact_url: options.contact_url.as_ref().map(ToString::to_string),

@@ -85,11 +85,13 @@ mod settings;
 mod setup;
 mod sign_in;
 mod sign_in_failures;
+mod sign_in_requests;
 mod sign_up;
 mod sms;
 pub mod statistics;
 pub(super) mod status_lists;
 mod tenant_tokens;
+pub mod themes;
 mod tokens;
 mod transactions;
 pub mod user_attributes;
@@ -157,7 +159,12 @@ fn identity_sections() -> Vec<Section> {
         section(
             "Signing in",
             "With a password, MFA, a passkey, an emailed code or an API key.",
-            [sign_in::operations(), passkeys::sign_in_operations(), mail_sign_in::operations()].concat(),
+            [
+                [sign_in::operations(), sign_in_requests::operations()].concat(),
+                passkeys::sign_in_operations(),
+                mail_sign_in::operations(),
+            ]
+            .concat(),
         ),
         section(
             "Passwords",
@@ -251,6 +258,7 @@ fn access_sections() -> Vec<Section> {
             "Who has an application, group or role, why, and who granted it; previews of changes.",
             [effective_access::operations(), access_preview::operations()].concat(),
         ),
+        section("Themes", "The look and the words of the hosted pages.", themes::operations()),
         section("Access reviews", "Who has confirmed or removed each grant.", access_reviews::operations()),
         section(
             "Access policies",

@@ -16,6 +16,7 @@ use crate::domain::openid::brand::{Brand, Logo};
 use crate::domain::openid::client::parse_name;
 use crate::domain::openid::key::Algorithm;
 use crate::domain::openid::settings::{self, OpenIdSetting, OpenIdSettings};
+use crate::domain::openid::theme::{self, ThemeName};
 use crate::domain::openid::{self, Base, OpenIdCommand};
 use crate::domain::{AccountId, Action, Label, Rejection, Reply, Resource, account};
 use crate::fields::{LanguageTag, Title};
@@ -86,6 +87,10 @@ struct SettingsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     brand: Option<BrandBody>,
+    /// The theme of the hosted pages, for applications that have none of their own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    theme: Option<String>,
 }
 
 /// The branding of the hosted pages and emails.
@@ -119,7 +124,7 @@ impl From<Brand> for BrandBody {
         Self {
             name: Title::new(&brand.name),
             logo: brand.logo.map(|logo| STANDARD.encode(logo.bytes())),
-            color: brand.color.map(|[red, green, blue]| format!("#{red:02x}{green:02x}{blue:02x}")),
+            color: brand.color.map(theme::write_color),
             help: link(brand.help),
             privacy: link(brand.privacy),
             terms: link(brand.terms),
@@ -153,7 +158,7 @@ fn own_page(text: &str, field: &str) -> Result<Label, Rejection> {
 }
 
 /// `#1f5f4a`, or without the `#`.
-fn color_of(text: &str) -> Result<[u8; 3], Rejection> {
+pub(super) fn color_of(text: &str) -> Result<[u8; 3], Rejection> {
     let digits = text.trim().trim_start_matches('#');
     let is_color = digits.len() == 6 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
     let number = u32::from_str_radix(digits, 16).ok().filter(|_| is_color);
@@ -163,8 +168,8 @@ fn color_of(text: &str) -> Result<[u8; 3], Rejection> {
     Ok(color)
 }
 
-impl From<OpenIdSettings> for SettingsView {
-    fn from(settings: OpenIdSettings) -> Self {
+impl SettingsView {
+    fn new(settings: OpenIdSettings, theme: Option<ThemeName>) -> Self {
         let is_open =
             settings.takes_registrations && settings.takes_any_resource && settings.takes_documents_of("*");
         Self {
@@ -177,6 +182,7 @@ impl From<OpenIdSettings> for SettingsView {
             redirect_schemes: settings.redirect_schemes.iter().map(ToString::to_string).collect(),
             language: settings.language.map(|tag| tag.to_string()),
             brand: settings.brand.map(BrandBody::from),
+            theme: theme.map(|name| name.to_string()),
         }
     }
 }
@@ -253,6 +259,10 @@ pub(super) struct SettingsPatch {
     #[serde(default)]
     #[schema(value_type = Option<BrandBody>)]
     brand: Patch<BrandBody>,
+    /// The name of the account's theme. `null` removes it.
+    #[serde(default)]
+    #[schema(value_type = Option<String>)]
+    theme: Patch<String>,
 }
 
 impl SettingsPatch {
@@ -290,6 +300,11 @@ impl SettingsPatch {
             Patch::Remove => changes.push(OpenIdSetting::Language(None)),
             Patch::Set(tag) => changes.push(OpenIdSetting::Language(Some(language_of(&tag)?))),
         }
+        match self.theme {
+            Patch::Keep => {}
+            Patch::Remove => changes.push(OpenIdSetting::Theme(None)),
+            Patch::Set(name) => changes.push(OpenIdSetting::Theme(Some(ThemeName::parse(&name)?))),
+        }
         match self.brand {
             Patch::Keep => {}
             Patch::Remove => changes.push(OpenIdSetting::Brand(None)),
@@ -300,8 +315,8 @@ impl SettingsPatch {
 }
 
 /// The settings as `GET` returns them. The console fills its forms from it.
-pub fn openid_json(settings: OpenIdSettings) -> serde_json::Value {
-    json!(SettingsView::from(settings))
+pub fn openid_json(settings: OpenIdSettings, theme: Option<ThemeName>) -> serde_json::Value {
+    json!(SettingsView::new(settings, theme))
 }
 
 /// The changes in the body of a `PATCH`. The console validates its forms with it.
@@ -328,7 +343,11 @@ async fn show_settings(by: Reader<ReadClients>) -> Result<Tagged<SettingsView>, 
 
 fn shown(rows: &View, account: AccountId, revision: u64) -> Result<Tagged<SettingsView>, Problem> {
     let tag = Resource::OpenIdSettings.revision(rows, account)?;
-    Ok(Tagged::new(revision, tag, &SettingsView::from(settings::with_logo(rows, account)?)))
+    Ok(Tagged::new(
+        revision,
+        tag,
+        &SettingsView::new(settings::with_logo(rows, account)?, theme::of_account(rows, account)?),
+    ))
 }
 
 async fn change_settings(

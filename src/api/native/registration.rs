@@ -28,7 +28,7 @@ pub(super) fn operations() -> Vec<Operation> {
                  If the password violates the policy, the error `weak_password` lists the rules in `breaches`.",
             )
             .example(person)
-            .refuses(&[403, 409]),
+            .refuses(&[403, 409, 410]),
     ]
 }
 
@@ -48,6 +48,8 @@ struct Registration {
     language: Option<LanguageTag>,
     /// The user's password, which must satisfy the password policy.
     password: PasswordText,
+    /// On an application's own sign-in page: the handle of its request. Emails then have the application's theme, and lead back to it.
+    request: Option<String>,
 }
 
 impl Registration {
@@ -76,11 +78,16 @@ async fn register(
     account: &str,
     body: Json<'_, Registration>,
 ) -> Result<Created<UserView>, Problem> {
-    let body = body.parse()?;
+    let mut body = body.parse()?;
+    let handle = body.request.take();
     let language = given(body.language.as_deref(), super::openid::language_of)?;
     let person = body.parse()?;
     let account = AccountId::parse(account).map_err(|_| Rejection::RegistrationClosed)?;
-    let request = call.request(account.as_str(), "")?.on_page(HostedPage { language, way_back: None });
+    let waiting = super::sign_in_requests::find(api, call, account, handle.as_deref()).await?;
+    let language = language.or_else(|| Label::parse(&waiting.as_ref()?.language).ok());
+    let way_back =
+        waiting.map(|waiting| crate::domain::hosted::WayBack { client: waiting.client, site: None });
+    let request = call.request(account.as_str(), "")?.on_page(HostedPage { language, way_back });
 
     let (id, done) = api.app.register(account, person, &request).await?;
 

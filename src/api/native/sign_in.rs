@@ -37,7 +37,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .example(
                 json!({"login": "dev@example.com", "password": "KettleOnShelf9", "refresh": "rotating"}),
             )
-            .refuses(&[401, 403]),
+            .refuses(&[401, 403, 410]),
         route!(POST "/v1/accounts/{account}/sign-in/factor" => with_factor, account)
             .write("signInWithFactor", "Finishes a sign-in with an MFA code")
             .about(
@@ -202,6 +202,9 @@ struct Credentials {
     /// The maximum authentication age, in seconds. A sign-in is always fresh, so this only prevents a remembered
     /// device from skipping MFA.
     max_age: Option<u64>,
+    /// On an application's own sign-in page: the handle of its request. The session then lasts 10 minutes, and can complete
+    /// that request.
+    request: Option<String>,
 }
 
 /// An authenticator assurance level.
@@ -225,16 +228,20 @@ async fn user(
     account: &str,
     body: Json<'_, Credentials>,
 ) -> Result<Shown<TokensView<'static>>, Problem> {
-    let Credentials { login, password, refresh, device, acr, max_age } = body.parse()?;
+    let Credentials { login, password, refresh, device, acr, max_age, request: handle } = body.parse()?;
     let password = Password::parse(password).map_err(Failure::from)?;
     let request = call.request(account, "")?;
     let Ok(account) = AccountId::parse(account) else {
         return given(api.app.sign_in_nobody(password, &request).await);
     };
+    let waiting = super::sign_in_requests::find(api, call, account, handle.as_deref()).await?;
+    let takes_device = max_age.is_none() && waiting.as_ref().is_none_or(|waiting| waiting.takes_device);
     let terms = terms_of(api, refresh, acr);
+    let terms = if let Some(waiting) = &waiting { waiting.bind(terms)? } else { terms };
+
     let tokens = api.app.sign_in(&Who::Anyone(account, login), password, &terms, &request).await;
     match (tokens, device) {
-        (Err(Failure::FactorNeeded(challenge)), Some(device)) if !terms.wants_more && max_age.is_none() => {
+        (Err(Failure::FactorNeeded(challenge)), Some(device)) if !terms.wants_more && takes_device => {
             given(api.app.sign_in_on_device(challenge, device.expose(), &request).await)
         }
         (tokens, _) => given(tokens),

@@ -6,7 +6,6 @@ use super::factors::{ask, back};
 use super::pages::OneField;
 use super::sign_in::code_refusal;
 use super::step_up::no_email_sent;
-use super::texts::fill;
 use super::visit::Visit;
 use crate::Answer;
 use crate::app::{Caller, Failure};
@@ -90,7 +89,7 @@ fn brought_back(email: &Email) -> [(&'static str, String); 2] {
 
 fn code_page(visit: &Visit<'_>, status: StatusCode, email: &Email, error: Option<&str>) -> Answer {
     let t = visit.texts;
-    let text = fill(t.link_sent, &[("email", email.as_str())]);
+    let text = visit.fill(t.link_sent, &[("email", email.as_str())]);
     let page = OneField {
         frame: visit.frame(None)?,
         title: t.check_mail,

@@ -41,6 +41,7 @@ pub(super) async fn authorize(api: &Api, call: &Call, account: &str) -> Answer {
     let mut visit = Visit::new(api, call, account).await?;
     let (parameters, resources) = call.query_with_resources::<Parameters>()?;
     visit.speak(parameters.ui_locales.as_deref());
+    visit.take_theme_of(parameters.client_id.as_deref().unwrap_or_default());
     if let Some(id) = &parameters.client_id
         && api.app.wants_document(&visit.view, visit.account, id)?
     {
@@ -307,7 +308,7 @@ fn check_access(
         authorization.browser = None;
     }
 
-    let sealed = sealed_for_sign_in(visit, authorization, client)?;
+    let sealed = seal_for_sign_in(visit, &mut authorization, client)?;
     admission.respond(visit, browser, obstacle, &visit.at("sign-in", &[("r", &sealed)])).map(Err)
 }
 
@@ -349,23 +350,32 @@ fn go_to_sign_in(visit: &Visit<'_>, mut authorization: AuthorizationRequest, cli
     authorization.acr = authorization.acr.max(required);
 
     let is_sign_up = authorization.organization.is_sign_up && authorization.wants_sign_in;
-    let page = if is_sign_up || wants_registration(visit.call) {
+    let is_sign_up = is_sign_up || wants_registration(visit.call);
+    let page = if is_sign_up {
         "registration".to_owned()
     } else {
         providers::first_page(visit, &authorization, &client.row.id)?
     };
-    visit.go_to(&page, &[("r", &sealed_for_sign_in(visit, authorization, client)?)])
+    let sealed = seal_for_sign_in(visit, &mut authorization, client)?;
+
+    if !page.starts_with("providers/")
+        && let Some(response) =
+            super::own_sign_in::leave(visit, (&authorization, &sealed), &client.row.id, is_sign_up)?
+    {
+        return Ok(response);
+    }
+    visit.go_to(&page, &[("r", &sealed)])
 }
 
 /// The request for the sign-in form, which then asks for what the access rules and policies require.
-fn sealed_for_sign_in(
+fn seal_for_sign_in(
     visit: &Visit<'_>,
-    mut authorization: AuthorizationRequest,
+    authorization: &mut AuthorizationRequest,
     client: &KnownClient,
 ) -> Result<String, Problem> {
     let required =
         access::required_assurance(&visit.view, visit.account, &client.row.id, &authorization.resources)?;
-    let verdict = predict_verdict(visit, &authorization, client)?;
+    let verdict = predict_verdict(visit, authorization, client)?;
     let required = required.max(authorization.to.required_assurance()).max(verdict.assurance);
     if required > Assurance::Password {
         authorization.acr = authorization.acr.max(Some(required));
@@ -375,7 +385,7 @@ fn sealed_for_sign_in(
     authorization.max_age = authorization.max_age.into_iter().chain(max_age).min();
     // If the session that met the sign-in requirements is gone, the user must sign in again.
     authorization.wants_sign_in |= authorization.browser.take().is_some();
-    Ok(visit.api.app.seal_authorization(visit.account, &authorization)?)
+    Ok(visit.api.app.seal_authorization(visit.account, authorization)?)
 }
 
 /// What the policies will require after the sign-in. A user who is not known yet counts as a member of no group.
@@ -520,7 +530,7 @@ fn consent_page(
     }
     let page = Consent {
         frame: visit.frame(Some(("consent", &hidden)))?,
-        title: fill(t.allow_title, &[("app", client.row.name.as_str())]),
+        title: visit.fill(t.allow_title, &[("app", client.row.name.as_str())]),
         code: None,
         about: &[fill(t.allow_back_to, &[("host", host_of(&authorization.to.uri))])],
         warnings: &warnings,

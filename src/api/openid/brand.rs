@@ -6,6 +6,7 @@ use super::pages::SHEET;
 use super::{CSS, cached, issuer_urls, own_file};
 use crate::call::{Call, bad_id};
 use crate::domain::openid::settings;
+use crate::domain::openid::theme::write_color;
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
 use crate::{Answer, Api};
@@ -50,14 +51,28 @@ pub(super) async fn logo(api: &Api, call: &Call, account: &str) -> Answer {
 
 /// The colors for `base.css`, derived from the color of a brand.
 pub fn style_of(color: Color) -> String {
-    let rule = |colors: [Color; 4]| {
-        let [accent, strong, subtle, on] = colors.map(text);
-        format!(
-            ":root{{--accent:{accent};--accent-strong:{strong};--accent-subtle:{subtle};--on-accent:{on}}}"
-        )
-    };
-    let [light, dark] = palettes(color).map(rule);
-    format!("{light}@media screen and (prefers-color-scheme:dark){{{dark}}}")
+    format!(
+        "{}@media screen and (prefers-color-scheme:dark){{{}}}",
+        style_in(color, false),
+        style_in(color, true)
+    )
+}
+
+/// The same for one color scheme.
+pub(super) fn style_in(color: Color, is_dark: bool) -> String {
+    let [accent, strong, subtle, on] = palette_in(color, is_dark).map(write_color);
+    format!(":root{{--accent:{accent};--accent-strong:{strong};--accent-subtle:{subtle};--on-accent:{on}}}")
+}
+
+/// The color as pages use it.
+pub(super) fn accent_of(color: Color, is_dark: bool) -> Color {
+    let [accent, ..] = palette_in(color, is_dark);
+    accent
+}
+
+fn palette_in(color: Color, is_dark: bool) -> [Color; 4] {
+    let [light, dark] = palettes(color);
+    if is_dark { dark } else { light }
 }
 
 /// `--accent`, `--accent-strong`, `--accent-subtle` and `--on-accent`, for light and for dark mode.
@@ -102,10 +117,6 @@ fn luminance(color: Color) -> f64 {
     0.2126 * red + 0.7152 * green + 0.0722 * blue
 }
 
-fn text([red, green, blue]: Color) -> String {
-    format!("#{red:02x}{green:02x}{blue:02x}")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -134,7 +145,7 @@ mod tests {
     #[test]
     fn the_backgrounds_are_those_of_the_style_sheet() {
         for (token, color) in [("sunken", LIGHT_GROUND), ("sunken", DARK_GROUND), ("surface", DARK_SURFACE)] {
-            assert!(SHEET.contains(&format!("--{token}: {};", text(color))), "{token}");
+            assert!(SHEET.contains(&format!("--{token}: {};", write_color(color))), "{token}");
         }
     }
 }

@@ -95,6 +95,7 @@ async fn ask(visit: &Visit<'_>, browser: &Browser, typed: &str) -> Answer {
     };
     let none = || code_page(visit, StatusCode::UNPROCESSABLE_ENTITY, typed, Some(visit.texts.no_device));
     let Some((device, hash)) = found else { return none() };
+    visit.take_theme_of(device.client.as_str());
     match device.answer {
         DeviceAnswer::Awaited | DeviceAnswer::AwaitedFor { .. }
             if device.is_for_api(&visit.view, visit.account)? =>
@@ -239,6 +240,7 @@ pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
     let request = call.request_once();
     let found = api.app.device_with_code(&visit.view, visit.account, &typed, &request).await;
     let Ok(Some((device, hash))) = found else { return again() };
+    visit.take_theme_of(device.client.as_str());
     let Some(answer) = answer else {
         let is_for_api = device.is_for_api(&visit.view, visit.account)?;
         return if !device.answer.is_awaited() || (!is_for_api && chosen.is_none()) {

@@ -267,7 +267,7 @@ async fn undo_address(visit: &Visit<'_>, pending: &PendingRequest, token: &str, 
     let t = visit.texts;
     match visit.api.app.undo_address(visit.account, token, request).await {
         Ok((email, _)) => {
-            let text = fill(t.link_sent, &[("email", email.as_str())]);
+            let text = visit.fill(t.link_sent, &[("email", email.as_str())]);
             visit.message_page(StatusCode::OK, MessagePage { title: t.check_mail, text: &text, on: None })
         }
         Err(Failure::Rejected(Rejection::EmailTaken)) => visit.message_page(

@@ -154,8 +154,11 @@ async fn end_hinted(visit: &Visit<'_>, logout_request: &LogoutRequest) -> Result
 
 /// Asks whether the session in the cookie should end.
 fn ask(visit: &Visit<'_>, logout_request: LogoutRequest, application: Option<String>) -> Answer {
+    let client = logout_request.client_id.or(application);
+    visit.take_theme_of(client.as_deref().unwrap_or_default());
+
     let back = [
-        ("client_id", logout_request.client_id.or(application)),
+        ("client_id", client),
         ("post_logout_redirect_uri", logout_request.post_logout_redirect_uri),
         ("state", logout_request.state),
         ("saml", logout_request.saml),
@@ -182,6 +185,7 @@ async fn sign_out(
     client: &str,
     ended: Option<SessionId>,
 ) -> Answer {
+    visit.take_theme_of(client);
     let mut browsers = Vec::from_iter(ended);
     if let Some(browser) = visit.browser.as_ref().filter(|browser| Some(browser.session.id) != ended) {
         browsers.push(browser.session.id);

@@ -22,6 +22,7 @@ mod metadata;
 mod organizations;
 mod origins;
 mod own_pages;
+pub mod own_sign_in;
 pub mod pages;
 mod passkeys;
 mod pending;
@@ -30,7 +31,7 @@ mod protocol;
 pub mod providers;
 mod proxy;
 pub mod realm;
-mod registration;
+pub(crate) mod registration;
 mod remembered;
 mod reset;
 pub mod rights;
@@ -39,6 +40,7 @@ pub(crate) mod saml;
 mod sign_in;
 mod step_up;
 pub mod texts;
+pub mod theme;
 mod token;
 pub mod visit;
 pub mod way_back;
@@ -81,6 +83,7 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/oidc/{account}/brand.css", open => brand::style, account),
         route!(GET "/oidc/{account}/colors.css", open => brand::colors, account),
         route!(GET "/oidc/{account}/logo", open => brand::logo, account),
+        route!(GET "/oidc/{account}/themes/{theme}/{version}/{file}", open => theme::files::serve, account, theme, version, file),
         route!(GET "/oidc/{account}/.well-known/openid-configuration", open => metadata::discovery, account),
         route!(GET "/oidc/{account}/.well-known/oauth-authorization-server", open => metadata::discovery, account),
         route!(GET "/oidc/{account}/jwks.json", open => metadata::jwks, account),
@@ -100,6 +103,8 @@ pub fn routes() -> Vec<Route> {
         route!(GET "/oidc/{account}/no-cookies", open => proxy::no_cookies, account),
         route!(GET "/oidc/{account}/sign-in", open => sign_in::show_sign_in, account),
         route!(POST "/oidc/{account}/sign-in", open => sign_in::sign_in, account),
+        route!(GET "/oidc/{account}/sign-in-request", open => own_sign_in::come_back, account)
+            .budget(BudgetClass::Write),
         route!(GET "/oidc/{account}/providers/{provider}/start", open => providers::start::start, account, provider),
         route!(GET "/oidc/{account}/providers/{provider}/callback", open => providers::callback::receive, account, provider),
         route!(POST "/oidc/{account}/providers/{provider}/callback", open => providers::callback::receive, account, provider),
@@ -357,6 +362,8 @@ mod tests {
                 "brand.css",
                 "colors.css",
                 "logo",
+                "{file}",
+                "sign-in-request",
                 "change-password",
             ]
             .iter()

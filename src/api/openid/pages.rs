@@ -1,5 +1,7 @@
 //! The pages that users see. The templates escape the texts of users and applications.
 
+pub(super) mod samples;
+
 use std::sync::LazyLock;
 
 use askama::Template;
@@ -16,11 +18,17 @@ use super::registration::Names;
 use super::remembered::RememberBox;
 use super::rights::Right;
 use super::texts::{ALL, Texts, choose, fill};
+use super::theme::PageTheme;
+use super::theme::parts::mark_parts;
+use super::visit::host_of;
+use crate::app::Failure;
 use crate::app::factors::NewTotp;
 use crate::auth::qr_code;
-use crate::domain::{AccountId, Rejection};
+use crate::domain::openid::settings;
+use crate::domain::{AccountId, Read, Rejection};
 use crate::http::problem::{Asked, Problem};
 use crate::secret::Secret;
+use crate::ui::encoding::Encoding;
 use crate::{reply, ui};
 
 /// The release, in the addresses of files that change with each release.
@@ -31,11 +39,13 @@ pub(super) static SHEET: LazyLock<String> = LazyLock::new(|| ui::style_sheet(inc
 pub const SCRIPT: &str = concat!("/oidc/ui.js?", env!("CARGO_PKG_VERSION"));
 
 /// The common parts of all pages.
+#[derive(Clone)]
 pub(super) struct Frame {
     pub(super) t: &'static Texts,
     /// The name of the organization, or the host that people see in the address bar.
     pub(super) site: String,
     pub(super) brand: Option<Face>,
+    pub(super) theme: Option<PageTheme>,
     /// Whether the page answers a form from another site.
     pub(super) is_foreign: bool,
     /// The URL and the text of a link to the application where the flow began.
@@ -45,6 +55,7 @@ pub(super) struct Frame {
 }
 
 /// The brand of an account on its pages.
+#[derive(Clone)]
 pub(super) struct Face {
     /// The revision of the files.
     pub(super) since: u64,
@@ -56,6 +67,7 @@ pub(super) struct Face {
 }
 
 /// A page, and the parameters of its address.
+#[derive(Clone)]
 pub(super) struct Here {
     pub(super) page: &'static str,
     pub(super) hidden: Vec<(&'static str, String)>,
@@ -80,6 +92,92 @@ static LANGUAGES: LazyLock<Vec<(&str, String)>> = LazyLock::new(|| {
 });
 
 impl Frame {
+    /// That of a page beside the files of its account.
+    pub(super) fn new(
+        rows: &dyn Read,
+        account: AccountId,
+        endpoints: &str,
+        t: &'static Texts,
+        theme: Option<PageTheme>,
+    ) -> Result<Self, Rejection> {
+        let brand = settings::brand(rows, account)?;
+        let name = theme.as_ref().and_then(|theme| theme.name.clone());
+        let name = name.or_else(|| brand.as_ref().map(|(brand, _)| brand.name.to_string()));
+
+        let brand = brand.map(|(brand, since)| {
+            let links = [(t.help, &brand.help), (t.privacy, &brand.privacy), (t.terms, &brand.terms)];
+            Face {
+                since,
+                // The content policy of a theme names the logo by this URL.
+                directory: if theme.is_some() { format!("{endpoints}/") } else { String::new() },
+                has_logo: brand.logo.is_some(),
+                has_color: brand.color.is_some(),
+                links: links
+                    .into_iter()
+                    .filter_map(|(text, to)| Some((text, to.as_ref()?.to_string())))
+                    .collect(),
+            }
+        });
+        Ok(Self {
+            site: name.unwrap_or_else(|| host_of(endpoints).to_owned()),
+            brand,
+            theme,
+            ..Self::bare(t)
+        })
+    }
+
+    /// That of a page without an account.
+    const fn bare(t: &'static Texts) -> Self {
+        Self {
+            t,
+            site: String::new(),
+            brand: None,
+            theme: None,
+            is_foreign: false,
+            way_back: None,
+            here: None,
+        }
+    }
+
+    /// A built-in text, or what the theme says in its place.
+    pub(super) fn say<'f>(&'f self, text: &'f str) -> &'f str {
+        let mut own = self.theme.iter().flat_map(|theme| &theme.texts);
+        own.find(|(built_in, _)| *built_in == text).map_or(text, |(_, replacement)| replacement)
+    }
+
+    /// The parts of `continue_to` before and after the name of the application, which the page emphasizes.
+    pub(super) fn around_application(&self) -> (&str, &str) {
+        self.say(self.t.continue_to).split_once("{app}").unwrap_or_default()
+    }
+
+    /// Whether `site` is a name that users know, and not just the host.
+    pub(super) fn has_name(&self) -> bool {
+        self.brand.is_some() || self.theme.as_ref().is_some_and(|theme| theme.name.is_some())
+    }
+
+    /// The title of the sign-in form, and the application that waits if the title does not name it.
+    pub(super) fn title_of_sign_in<'a>(&self, application: Option<&'a str>) -> (String, Option<&'a str>) {
+        let has_own_name = self.theme.as_ref().is_some_and(|theme| theme.name.as_deref() == application);
+        match application {
+            _ if self.has_name() => (
+                fill(self.say(self.t.sign_in_at), &[("app", &self.site)]),
+                application.filter(|_| !has_own_name),
+            ),
+            Some(name) => (fill(self.say(self.t.sign_in_to), &[("app", name)]), None),
+            None => (self.say(self.t.sign_in).to_owned(), None),
+        }
+    }
+
+    pub(super) fn logo(&self) -> Option<String> {
+        let of_brand = || {
+            self.brand
+                .as_ref()
+                .filter(|brand| brand.has_logo)
+                .map(|brand| format!("{}logo?{}", brand.directory, brand.since))
+        };
+        self.theme.as_ref().and_then(|theme| theme.logo.clone()).or_else(of_brand)
+    }
+
     /// Offers other languages on a page that is the response to a form, and continues a sign-in with these fields.
     pub(super) fn with_form(self, page: &'static str, hidden: Vec<(&'static str, String)>) -> Self {
         Self { here: Some(Here { page, hidden, is_secret: true }), ..self }
@@ -87,6 +185,9 @@ impl Frame {
 
     /// The URL of the style sheet, which may contain the colors of the account.
     pub(super) fn style(&self) -> String {
+        if let Some(theme) = &self.theme {
+            return theme.style.clone();
+        }
         match &self.brand {
             Some(brand) if brand.has_color => {
                 format!("{}brand.css?{RELEASE}/{}", brand.directory, brand.since)
@@ -435,20 +536,56 @@ pub(super) struct FormPost<'p> {
 }
 
 /// No `form-action`: browsers apply it to the redirects after a form too, also to those of the application.
-const POLICY: &str =
+pub(super) const POLICY: &str =
     "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// The same for pages whose forms never lead to an application.
-const OWN_POLICY: &str = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; frame-ancestors 'none'; \
+pub(super) const OWN_POLICY: &str = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; frame-ancestors 'none'; \
      form-action 'self'";
 
 /// The same with the one script that submits the form.
-const FORM_POST_POLICY: &str = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; frame-ancestors 'none'; \
+pub(super) const FORM_POST_POLICY: &str = "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; frame-ancestors 'none'; \
      script-src 'sha256-ePniVEkSivX/c7XWBGafqh8tSpiRrKiqYeqbG7N1TOE='";
 
-/// A page as a reply.
-pub(super) fn show(status: StatusCode, page: &impl Template) -> Result<Response, Problem> {
-    reply::page(status, page, POLICY)
+/// What a theme replaces in each policy.
+const OWN_FILES: &str = "style-src 'self'; img-src 'self'";
+
+/// A page as a reply. With a theme, the page can load only that theme's files.
+pub(super) fn show(
+    status: StatusCode,
+    page: &impl Template,
+    policy: &str,
+    theme: Option<&PageTheme>,
+) -> Result<Response, Problem> {
+    show_rendered(status, page.render(), policy, theme)
+}
+
+/// Not generic, so that it is compiled once.
+fn show_rendered(
+    status: StatusCode,
+    text: askama::Result<String>,
+    policy: &str,
+    theme: Option<&PageTheme>,
+) -> Result<Response, Problem> {
+    let text =
+        if theme.is_some_and(|theme| theme.has_css) { text.map(|text| mark_parts(&text)) } else { text };
+    let mut response = reply::page_of(status, text, POLICY, Encoding::Identity)?;
+    if theme.is_some() || policy != POLICY {
+        set_policy(&mut response, policy, theme)?;
+    }
+    Ok(response)
+}
+
+pub(super) fn set_policy(
+    response: &mut Response,
+    policy: &str,
+    theme: Option<&PageTheme>,
+) -> Result<(), Problem> {
+    let policy = policy.replacen(OWN_FILES, theme.map_or(OWN_FILES, |theme| &theme.sources), 1);
+    let policy =
+        HeaderValue::try_from(policy).map_err(|_| Failure::Internal("a content policy that is no header"))?;
+    response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
+    Ok(())
 }
 
 /// Allows the script on a page. The script requests the data for passkeys from this provider.
@@ -460,20 +597,6 @@ pub(super) fn with_script(mut response: Response) -> Response {
         headers.insert(CONTENT_SECURITY_POLICY, policy);
     }
     response
-}
-
-/// A page that never leads to an application.
-pub(super) fn show_own(status: StatusCode, page: &impl Template) -> Result<Response, Problem> {
-    let mut response = show(status, page)?;
-    let policy = HeaderValue::from_static(OWN_POLICY);
-    response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
-    Ok(response)
-}
-
-pub(super) fn show_form_post(page: &FormPost<'_>) -> Result<Response, Problem> {
-    let mut response = show(StatusCode::OK, page)?;
-    response.headers_mut().insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(FORM_POST_POLICY));
-    Ok(response)
 }
 
 /// A page for an error outside the handlers.
@@ -494,13 +617,13 @@ pub(crate) fn of_problem(problem: &Problem, asked: &Asked<'_>) -> Response {
         "route_not_found" => t.no_page,
         _ => t.went_wrong,
     };
-    let frame = Frame { t, site: String::new(), brand: None, is_foreign: false, way_back: None, here: None };
+    let frame = Frame::bare(t);
     let account =
         asked.path.strip_prefix("/oidc/").and_then(|rest| AccountId::parse(rest.split('/').next()?).ok());
     let me =
         account.filter(|_| problem.code() != "openid_not_configured").map(|account| format!("/me/{account}"));
     let page = Message { frame, title, text, on: Some((me.as_deref().unwrap_or("/"), t.proceed)), request };
-    let mut response = show(problem.status(), &page).unwrap_or_default();
+    let mut response = show(problem.status(), &page, POLICY, None).unwrap_or_default();
     if let Some(seconds) = problem.seconds_to_wait() {
         response.headers_mut().insert(RETRY_AFTER, HeaderValue::from(seconds));
     }

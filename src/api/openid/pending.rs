@@ -333,6 +333,15 @@ pub(super) fn as_given(
     } = purpose;
     visit.announced_link = announced_link;
     visit.is_local = local.is_some();
+    let in_my_account = to.as_deref().filter(|to| to.starts_with("/me/"));
+    visit.is_for_console = in_my_account.is_none()
+        && matches!(page, Some(OwnPage::Console | OwnPage::ConsoleStepUp | OwnPage::ConsolePasskey));
+    if let Some((_, query)) = in_my_account.and_then(|to| to.split_once('?')) {
+        visit.take_theme_of(
+            query.split('&').find_map(|pair| pair.strip_prefix("client_id=")).unwrap_or_default(),
+        );
+    }
+
     let Some(sealed) = r else {
         visit.speak(ui_locales.as_deref());
         visit.application = Application::find(visit, client_id.as_deref(), site.as_deref())?;

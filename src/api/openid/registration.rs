@@ -85,8 +85,16 @@ struct Form {
 
 /// Whether people can register themselves here.
 pub(super) fn is_open(visit: &Visit<'_>) -> Result<bool, Problem> {
-    let is_closed = settings::of(&visit.view, visit.account)?.registration == Registration::Closed;
-    Ok(visit.api.app.settings().sign_ups.registration && !is_closed)
+    is_open_in(visit.api, &visit.view, visit.account)
+}
+
+pub(crate) fn is_open_in(
+    api: &Api,
+    rows: &dyn crate::domain::Read,
+    account: crate::domain::AccountId,
+) -> Result<bool, Problem> {
+    let is_closed = settings::of(rows, account)?.registration == Registration::Closed;
+    Ok(api.app.settings().sign_ups.registration && !is_closed)
 }
 
 pub(super) async fn show_registration(api: &Api, call: &Call, account: &str) -> Answer {
@@ -208,7 +216,7 @@ pub(super) async fn register(api: &Api, call: &Call, account: &str) -> Answer {
         }
     };
     let (t, request) = (visit.texts, visit.request()?);
-    let text = fill(t.link_sent, &[("email", email.as_str())]);
+    let text = visit.fill(t.link_sent, &[("email", email.as_str())]);
     let sent = api.app.ask_registration(visit.account, email, Some(t.tag), Gate::Register, &request).await;
     if let Err(failure) = sent {
         let refusal = refusal(&visit, &failure).ok_or(failure)?;

@@ -8,7 +8,7 @@ use warp::http::StatusCode;
 
 use super::admission::{Denied, list_links};
 use super::authorize::{InvalidRequest, invalid_request_page, open, ready, signed_in_as};
-use super::pages::{FormPost, show_form_post};
+use super::pages::{FORM_POST_POLICY, FormPost};
 use super::texts::fill;
 use super::visit::Visit;
 use super::way_back;
@@ -192,11 +192,16 @@ fn respond(visit: &Visit<'_>, application: &ServiceProvider, to: &Return, form: 
 pub(super) fn post(visit: &Visit<'_>, name: &str, form: &Form) -> Answer {
     let fields: Vec<_> = form.fields.iter().map(|(name, value)| (*name, value.as_str())).collect();
     let title = fill(visit.texts.going_on, &[("app", name)]);
-    show_form_post(&FormPost { frame: visit.frame(None)?, title, to: &form.action, fields: &fields })
+    visit.show_with(
+        StatusCode::OK,
+        &FormPost { frame: visit.frame(None)?, title, to: &form.action, fields: &fields },
+        FORM_POST_POLICY,
+    )
 }
 
 /// Shows and records what is wrong. Nothing is sent to the application.
 fn rejection_page(visit: &Visit<'_>, application: &ServiceProvider, error: &Error) -> Answer {
+    visit.take_theme_of(application.client.id.as_str());
     let text = error.to_string();
     visit.api.app.record_saml_rejection(application, visit.call.origin(), text.clone());
     visit.error_page(None, visit.texts.went_wrong, &text)

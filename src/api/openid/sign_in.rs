@@ -106,12 +106,9 @@ pub(super) fn sign_in_page_with(
         PendingRequest::Return(application) => (Some(application.name.as_str()), None),
         PendingRequest::Again { .. } | PendingRequest::Own { .. } => (None, None),
     };
-    // An account without a brand has no name that its users would know.
-    let (title, application) = match (&frame.brand, application) {
-        _ if providers.routing_url.is_some() => (t.without_sso.to_owned(), application),
-        (Some(_), _) => (fill(t.sign_in_at, &[("app", &frame.site)]), application),
-        (None, Some(name)) => (fill(t.sign_in_to, &[("app", name)]), None),
-        (None, None) => (t.sign_in.to_owned(), None),
+    let (title, application) = match providers.routing_url {
+        Some(_) => (t.without_sso.to_owned(), application),
+        None => frame.title_of_sign_in(application),
     };
     let SignInInput { login, keep_signed_in, error, passkey_error } = typed.unwrap_or(SignInInput {
         login: email.as_deref().or(hint).unwrap_or_default(),

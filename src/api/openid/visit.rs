@@ -1,5 +1,7 @@
 //! A browser on one of our pages: its session, its language, and the replies to it.
 
+use std::sync::OnceLock;
+
 use askama::Template;
 use serde::Deserialize;
 use warp::http::StatusCode;
@@ -7,8 +9,9 @@ use warp::http::header::{COOKIE, HeaderName, HeaderValue, ORIGIN, SET_COOKIE};
 use warp::reply::Response;
 
 use super::language::preferred;
-use super::pages::{self, Face, FormPost, Frame, Here, Message, show_form_post};
+use super::pages::{self, FormPost, Frame, Here, Message};
 use super::texts::{Texts, choose, fill};
+use super::theme::{PageTheme, Themed};
 use super::way_back::{self, Application};
 use super::{not_configured, providers, redirect, with_query};
 use crate::app::factors::DeviceCookie;
@@ -20,8 +23,10 @@ use crate::app::sign_in::forwards_passwords;
 use crate::app::{Failure, Request};
 use crate::call::Call;
 use crate::domain::GroupId;
+use crate::domain::Rejection;
+use crate::domain::authority::{self, permission};
 use crate::domain::hosted::HostedPage;
-use crate::domain::openid::settings;
+use crate::domain::openid::client::ClientId;
 use crate::domain::session::limits;
 use crate::domain::{AccountId, Label, Lifetime, Principal, language};
 use crate::http::problem::Problem;
@@ -45,10 +50,14 @@ pub(super) struct Visit<'c> {
     pub(super) language: Option<Label>,
     /// The application where the flow began.
     pub(super) application: Option<Application>,
+    /// The client whose theme the page has, if the flow has no `application`.
+    theme_client: OnceLock<ClientId>,
     /// Whether another site has sent this form. The form is then ignored, and its page is shown again.
     pub(super) is_foreign: bool,
     /// Whether this flow does not route by domain: see [`providers::by_domain`].
     pub(super) is_local: bool,
+    /// Whether this sign-in leads to the console.
+    pub(super) is_for_console: bool,
     /// The ID of the pending link that the first form of this sign-in has announced.
     pub(super) announced_link: Option<String>,
     /// Set if the sign-in of this request has not made that link.
@@ -152,6 +161,8 @@ impl<'c> Visit<'c> {
             application,
             is_foreign,
             is_local: false,
+            is_for_console: false,
+            theme_client: OnceLock::new(),
             announced_link: None,
             failed_link: None,
         };
@@ -187,12 +198,52 @@ impl<'c> Visit<'c> {
 
     /// A page as a reply.
     pub(super) fn show(&self, status: StatusCode, page: &impl Template) -> Answer {
-        self.remember_language(pages::show(status, page)?)
+        self.show_with(status, page, pages::POLICY)
     }
 
     /// A page that never leads to an application.
     pub(super) fn show_own(&self, status: StatusCode, page: &impl Template) -> Answer {
-        self.remember_language(pages::show_own(status, page)?)
+        self.show_with(status, page, pages::OWN_POLICY)
+    }
+
+    /// A page with a content policy of its own.
+    pub(super) fn show_with(&self, status: StatusCode, page: &impl Template, policy: &str) -> Answer {
+        self.remember_language(pages::show(status, page, policy, self.theme()?.as_ref())?)
+    }
+
+    /// For a page about a client that leads nowhere back to it. The first call counts, and an unknown ID is no error.
+    pub(super) fn take_theme_of(&self, client: &str) {
+        if let Ok(id) = ClientId::parse(client) {
+            self.theme_client.get_or_init(|| id);
+        }
+    }
+
+    /// That of the application where the flow began, else that of the account.
+    pub(super) fn theme(&self) -> Result<Option<PageTheme>, Rejection> {
+        let client = self.application.as_ref().map(|application| &application.way_back.client);
+        let client = client.or(self.theme_client.get());
+        let themed = Themed::find(&self.view, self.account, &self.urls.endpoints, client)?;
+        let takes_css = themed.is_some() && !self.is_for_console && !self.is_administrator_at_factors()?;
+        themed.map(|themed| themed.for_hosted_page(self.texts, takes_css)).transpose()
+    }
+
+    /// The console sends an administrator there if a policy requires a factor, so broken CSS must not block that page either.
+    fn is_administrator_at_factors(&self) -> Result<bool, Rejection> {
+        let Some(browser) = self.browser.as_ref().filter(|_| self.call.route.ends_with("/factors")) else {
+            return Ok(false);
+        };
+        authority::holds(&self.view, self.account, &browser.session.principal, permission::WRITE_SETTINGS)
+    }
+
+    /// Fills in a text that a theme can change.
+    pub(super) fn fill(&self, text: &str, values: &[(&str, &str)]) -> String {
+        // A damaged row is reported when the page is rendered.
+        let own = self
+            .theme()
+            .ok()
+            .flatten()
+            .and_then(|theme| theme.texts.into_iter().find(|(built_in, _)| *built_in == text));
+        fill(own.as_ref().map_or(text, |(_, replacement)| replacement), values)
     }
 
     /// Stores the language for the next pages, if the user has chosen it on one of our pages.
@@ -212,33 +263,19 @@ impl<'c> Visit<'c> {
         &self,
         here: Option<(&'static str, &[(&'static str, String)])>,
     ) -> Result<Frame, Problem> {
-        let t = self.texts;
-        let brand = settings::brand(&self.view, self.account)?;
-        let name = brand.as_ref().map(|(brand, _)| brand.name.to_string());
-        let brand = brand.map(|(brand, since)| {
-            let links = [(t.help, &brand.help), (t.privacy, &brand.privacy), (t.terms, &brand.terms)];
-            Face {
-                since,
-                directory: if [" /saml/", "/providers/"].iter().any(|part| self.call.route.contains(part)) {
-                    format!("/oidc/{}/", self.account)
-                } else {
-                    String::new()
-                },
-                has_logo: brand.logo.is_some(),
-                has_color: brand.color.is_some(),
-                links: links
-                    .into_iter()
-                    .filter_map(|(text, to)| Some((text, to.as_ref()?.to_string())))
-                    .collect(),
-            }
-        });
+        let mut frame =
+            Frame::new(&self.view, self.account, &self.urls.endpoints, self.texts, self.theme()?)?;
+        if let Some(brand) = frame.brand.as_mut().filter(|brand| brand.directory.is_empty())
+            && [" /saml/", "/providers/"].iter().any(|part| self.call.route.contains(part))
+        {
+            brand.directory = format!("/oidc/{}/", self.account);
+        }
+
         Ok(Frame {
-            t,
-            site: name.unwrap_or_else(|| host_of(&self.urls.endpoints).to_owned()),
-            brand,
             is_foreign: self.is_foreign,
             way_back: self.application.as_ref().and_then(|application| self.link_to(application)),
             here: here.map(|(page, hidden)| Here { page, hidden: hidden.to_vec(), is_secret: false }),
+            ..frame
         })
     }
 
@@ -339,7 +376,11 @@ impl<'c> Visit<'c> {
             ResponseMode::FormPost => {
                 let app = if app.is_empty() { host_of(&to.uri) } else { app };
                 let title = fill(self.texts.going_on, &[("app", app)]);
-                show_form_post(&FormPost { frame: self.frame(None)?, title, to: &to.uri, fields: &all })
+                self.show_with(
+                    StatusCode::OK,
+                    &FormPost { frame: self.frame(None)?, title, to: &to.uri, fields: &all },
+                    pages::FORM_POST_POLICY,
+                )
             }
         }?;
         way_back::forget_answered(self, to, &mut response)?;

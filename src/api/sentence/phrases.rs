@@ -5,6 +5,7 @@ use crate::domain::Actor;
 use crate::domain::audit::AuditRecord;
 use crate::domain::end_date::EXPIRED;
 use crate::domain::federation::parse_detail;
+use crate::domain::openid::own_page;
 use crate::events;
 
 /// The phrase of a record, and whether it states a failure.
@@ -83,6 +84,9 @@ pub fn method(detail: &str) -> Option<(&'static str, &'static str)> {
             None => ("Identity provider", "an identity provider"),
         });
     }
+    if detail.starts_with(own_page::DETAIL) {
+        return Some(("Own sign-in page", "an application's own sign-in page"));
+    }
     Some(match detail {
         "password" => ("Password only", "a password"),
         "passkey" => ("Passkey", "a passkey"),
@@ -105,6 +109,11 @@ pub fn is_mfa(detail: &str) -> Option<bool> {
     const REMEMBERED: &str = "remembered device";
     if let Some((_, second)) = parse_detail(detail) {
         return second.map(|second| second != REMEMBERED);
+    }
+
+    // The record of the page's own session has the factors.
+    if detail.starts_with(own_page::DETAIL) {
+        return None;
     }
 
     let is_single =

@@ -7,15 +7,14 @@ pub mod notice;
 
 /// The base style sheet followed by `own`, without comments and indentation.
 pub fn style_sheet(own: &str) -> String {
-    let mut sheet = String::new();
-    for source in [include_str!("base.css"), own] {
-        let rules: String =
-            source.split("/*").map(|part| part.split_once("*/").map_or(part, |(_, rest)| rest)).collect();
-        sheet.extend(
-            rules.lines().map(str::trim).filter(|line| !line.is_empty()).flat_map(|line| [line, "\n"]),
-        );
-    }
-    sheet
+    [include_str!("base.css"), own].map(minify).concat()
+}
+
+/// The rules without comments and indentation.
+pub(crate) fn minify(source: &str) -> String {
+    let rules: String =
+        source.split("/*").map(|part| part.split_once("*/").map_or(part, |(_, rest)| rest)).collect();
+    rules.lines().map(str::trim).filter(|line| !line.is_empty()).flat_map(|line| [line, "\n"]).collect()
 }
 
 #[cfg(test)]

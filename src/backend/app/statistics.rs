@@ -363,6 +363,8 @@ impl Counted {
         // `wrong password; locked`
         let why = record.detail.split(';').next().filter(|why| !why.is_empty()).unwrap_or(UNKNOWN);
         match record.action.as_str() {
+            // The sign-in on that page has been counted, with its method.
+            "session.open" if why.starts_with(crate::domain::openid::own_page::DETAIL) => {}
             "session.open" => {
                 increment(&mut counts.sign_ins, why);
                 slice.totals.sign_ins += 1;

@@ -59,6 +59,10 @@ pub enum Purpose {
     SamlResponse,
     /// An identity that waits for its user to confirm the link.
     PendingLink,
+    /// The handle of a request on an application's own sign-in page.
+    SignInRequest,
+    /// The link from such a page back to the request.
+    Continuation,
 }
 
 /// Changed, truncated, or from another account, purpose or cluster.
@@ -132,6 +136,8 @@ fn cipher(key: &MintKey, purpose: Purpose, account: &str, salt: &[u8; SALT_BYTES
         Purpose::SamlAttempt => b"saml attempt",
         Purpose::SamlResponse => b"saml response",
         Purpose::PendingLink => b"pending link",
+        Purpose::SignInRequest => b"sign-in request",
+        Purpose::Continuation => b"continuation",
     };
     let secret = Salt::new(HKDF_SHA256, salt).extract(key.expose());
     let info = [b"conclave openid 1 ", purpose, b"\0", account.as_bytes()];

@@ -27,7 +27,8 @@ pub(super) fn resolve(
         _ if is_literal(path) => None,
         "$env" => Some(of_variable(name, environment)),
         "$file" => {
-            let is_image = matches!(path, [.., "brand", "logo"] | [.., "launcher", "icon"]);
+            let is_image =
+                matches!(path, [.., "brand", "logo"] | [.., "launcher", "icon"] | ["themes", _, "files", _]);
             let file = file.parent().unwrap_or(file).join(name);
             Some(
                 of_file(&file, is_image)

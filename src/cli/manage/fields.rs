@@ -91,7 +91,7 @@ impl Body {
             }
             let value = match serde_json::from_str(text) {
                 Ok(value) => value,
-                Err(error) if text.starts_with(['[', '{']) => {
+                Err(error) if text.starts_with(['[', '{']) && !starts_with_placeholder(text) => {
                     return Err(BadInput(format!("--set {}: invalid JSON: {error}", printable(path))));
                 }
                 Err(_) => Value::from(text),
@@ -103,6 +103,12 @@ impl Body {
         }
         Ok(self.0.into())
     }
+}
+
+/// As in `{app} login`, which is no attempt at JSON.
+fn starts_with_placeholder(text: &str) -> bool {
+    let name = text.strip_prefix('{').and_then(|rest| rest.split_once('}'));
+    name.is_some_and(|(name, _)| name.bytes().all(|byte| byte.is_ascii_lowercase()))
 }
 
 /// The first field with a secret, at any depth. Users name their attributes themselves, so those are skipped.

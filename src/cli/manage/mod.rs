@@ -42,6 +42,7 @@ mod roles;
 mod scim_clients;
 mod service_accounts;
 mod sign_in_failures;
+mod themes;
 mod user_deletion;
 mod users;
 mod webhooks;
@@ -107,6 +108,9 @@ pub(super) enum ManageCommand {
     /// Manage the named IP address ranges that access policies refer to.
     #[command(alias = "networks", after_help = networks::EXAMPLES)]
     Network(Connected<networks::NetworkCommand>),
+    /// Manage themes: the look and the words of the sign-in pages.
+    #[command(alias = "themes", after_help = themes::EXAMPLES)]
+    Theme(Connected<themes::ThemeCommand>),
     /// Show who has set the credentials of a user or a service account, and confirm them.
     #[command(after_help = credentials::EXAMPLES)]
     Credentials(Connected<credentials::CredentialsCommand>),
@@ -179,6 +183,9 @@ impl ManageCommand {
             Self::Policy(args) => {
                 Box::pin(access_policies::run(&mut Connection::open(&args.connection).await?, args.command))
                     .await
+            }
+            Self::Theme(args) => {
+                Box::pin(themes::run(&mut Connection::open(&args.connection).await?, args.command)).await
             }
             Self::Network(args) => {
                 Box::pin(networks::run(&mut Connection::open(&args.connection).await?, args.command)).await

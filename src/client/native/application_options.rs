@@ -64,6 +64,12 @@ pub struct ApplicationOptions {
     /// Whether a user without an organization may create one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub organization_sign_up: Option<bool>,
+    /// The name of the theme of its hosted pages and emails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub theme: Option<String>,
+    /// Its own sign-in page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sign_in_url: Option<String>,
     /// Whether its URIs may use `http` on any host.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allow_http: Option<bool>,

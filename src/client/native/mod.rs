@@ -62,10 +62,12 @@ mod settings;
 mod setup;
 mod sign_in;
 mod sign_in_failures;
+mod sign_in_requests;
 mod sms;
 mod statistics;
 mod status_lists;
 mod tenant_tokens;
+mod themes;
 mod tokens;
 mod transactions;
 mod untyped;
@@ -200,10 +202,15 @@ pub use settings::{
 pub use setup::{AccountChanges, AccountSummary, CompletedSetup, Organization, SignUp};
 pub use sign_in::{AssuranceLevel, MailCodeFlow, RefreshStyle, SignInOptions, Tokens};
 pub use sign_in_failures::{SignInFailure, SignInFailures, SignInObstacle};
+pub use sign_in_requests::{
+    CompletedSignInRequest, SignInRequest, SignInRequestApplication, SignInRequestCalls,
+    SignInRequestProvider,
+};
 pub use sms::{NewSmsGateway, Phone, Phones, SentSms, SmsGateway};
 pub use statistics::{Statistics, StatisticsCount, StatisticsPart, StatisticsPeriod};
 pub use status_lists::StatusListSettings;
 pub use tenant_tokens::{CreatedTenantToken, TenantToken, TenantTokens};
+pub use themes::{AccountTheme, Theme, ThemeBrand, ThemeFile, ThemeSettings, Themes};
 pub use tokens::{Introspection, TokenCalls, Validity};
 pub use transactions::{Committed, Precondition, Step, StepResult, Transaction};
 pub use untyped::{Request, Response};

@@ -52,6 +52,7 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
 
     let of_organizations = [ORGANIZATIONS.name, ORGANIZATION_SIGN_UP.name];
     fields.retain(|field| !of_organizations.contains(&field.name) || level >= level::ORGANIZATIONS);
+    fields.retain(|field| ![THEME.name, SIGN_IN_URL.name].contains(&field.name) || level >= level::THEMES);
     if is_fapi {
         fields.retain(|field| tab != Tab::ApiAccess && !FIXED_BY_FAPI.contains(&field.name));
         if let Some(field) = fields.iter_mut().find(|field| field.name == GRANT_TYPES.name) {
@@ -107,7 +108,7 @@ const FIXED_BY_FAPI: [&str; 8] = [
     compatibility::REDIRECT_PREFIXES.name,
 ];
 
-const ALL: [(Tab, Field); 61] = [
+const ALL: [(Tab, Field); 63] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -121,6 +122,8 @@ const ALL: [(Tab, Field); 61] = [
     (Tab::Flows, CONSENT),
     (Tab::Flows, ORGANIZATIONS),
     (Tab::Flows, ORGANIZATION_SIGN_UP),
+    (Tab::Flows, THEME),
+    (Tab::Flows, SIGN_IN_URL),
     (Tab::Flows, REQUIRE_PAR),
     (Tab::Flows, ALLOW_HTTP),
     (Tab::Tokens, ACCESS_TOKEN_SECONDS),
@@ -279,6 +282,18 @@ const ORGANIZATION_SIGN_UP: Field = Field::new(
     "Users can create an organization",
     FLAG,
     "A user without one names it at sign-in, and becomes its administrator.",
+);
+const THEME: Field = Field::new(
+    "theme",
+    "Theme",
+    Code("shop"),
+    "The name of a theme for its hosted pages and emails. Without one, it has the account’s.",
+);
+const SIGN_IN_URL: Field = Field::new(
+    "sign_in_url",
+    "Own sign-in page",
+    Code("https://orders.example.com/sign-in"),
+    "Users enter their password there, in place of the hosted page. That page sees all passwords, so this requires the permission *.",
 );
 const REQUIRE_PAR: Field = Field::new(
     "require_pushed_authorization_requests",

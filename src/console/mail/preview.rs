@@ -24,7 +24,7 @@ const POLICY: &str = "sandbox; default-src 'none'; style-src 'unsafe-inline'; im
     frame-ancestors 'self'; base-uri 'none'";
 
 /// Lets a page of the console frame the preview.
-pub(super) fn allow_frame(mut response: Response) -> Response {
+pub(crate) fn allow_frame(mut response: Response) -> Response {
     if let Ok(policy) = HeaderValue::try_from(format!("{}; frame-src 'self'", frame::POLICY)) {
         response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
     }
@@ -41,22 +41,24 @@ pub(super) async fn typed(page: &Page<'_>) -> Answer {
 }
 
 fn show(page: &Page<'_>, id: &TextId, text: MailText) -> Answer {
-    let (status, html) =
-        match page.app.preview_mail(page.view, page.account, id.kind, id.language.clone(), text) {
-            Ok(preview) => (StatusCode::OK, preview.html),
-            Err(failure) => {
-                let error = rule_of(&failure).ok_or_else(|| page.problem(failure))?;
-                let html = PreviewError { error }
-                    .render()
-                    .map_err(|_| Failure::Internal("a page cannot be rendered"))?;
-                (StatusCode::UNPROCESSABLE_ENTITY, html)
-            }
-        };
+    match page.app.preview_mail(page.view, page.account, id.kind, id.language.clone(), text) {
+        Ok(preview) => Ok(to_document(StatusCode::OK, preview.html)),
+        Err(failure) => show_error(rule_of(&failure).ok_or_else(|| page.problem(failure))?),
+    }
+}
+
+/// What a frame shows in place of a preview.
+pub(crate) fn show_error(error: String) -> Answer {
+    let html = PreviewError { error }.render().map_err(|_| Failure::Internal("a page cannot be rendered"))?;
+    Ok(to_document(StatusCode::UNPROCESSABLE_ENTITY, html))
+}
+
+fn to_document(status: StatusCode, html: String) -> Response {
     let mut response = Response::new(html.into());
     *response.status_mut() = status;
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
     headers.insert(X_FRAME_OPTIONS, HeaderValue::from_static("SAMEORIGIN"));
-    Ok(response)
+    response
 }

@@ -9,13 +9,16 @@ use super::Me;
 use super::request_entry::open_reader;
 use crate::api::openid::pages::{RELEASE, SCRIPT};
 use crate::api::openid::texts::{ALL, Texts};
+use crate::api::openid::theme::{PageTheme, Themed};
 use crate::api::openid::visit::host_of;
 use crate::app::read_budget::run_if_cheap;
+use crate::domain::openid::client::ClientId;
 use crate::domain::openid::settings;
 use crate::domain::{AccountId, UserId, access_request, readable};
 use crate::frame::{Notice, home, notice};
 use crate::http::problem::Problem;
 use crate::members::called;
+use crate::organizations::way_back;
 use crate::{assets, navigation};
 
 #[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -48,6 +51,7 @@ pub(super) struct Frame {
     /// The idempotency key of the forms.
     pub(super) once: String,
     pub(super) styles: Vec<String>,
+    pub(super) favicon: Option<String>,
     pub(super) script: &'static str,
 }
 
@@ -58,8 +62,8 @@ pub(super) struct TopBar {
     t: &'static Texts,
     site: String,
     account: AccountId,
-    /// The revision of the logo, if the account has one.
-    logo: Option<u64>,
+    /// Its URL.
+    logo: Option<String>,
     current: Tab,
     user: UserId,
     name: String,
@@ -125,16 +129,20 @@ impl Frame {
     pub(super) fn new(me: &Me<'_>, tab: Tab) -> Result<Self, Problem> {
         let (page, t) = (me.page, me.t);
         let brand = settings::brand(page.view, page.account)?;
-        let site = brand
-            .as_ref()
-            .map_or(host_of(&page.issuer.endpoints), |(brand, _)| brand.name.as_str())
-            .to_owned();
+        let client = (tab == Tab::Organizations).then(|| way_back::find_client(page)).flatten();
+        let theme = find_theme(page.view, page.account, client.as_ref())?;
+        let site = theme.as_ref().and_then(|theme| theme.name.clone());
+        let site = site.or_else(|| brand.as_ref().map(|(brand, _)| brand.name.to_string()));
+        let site = site.unwrap_or_else(|| host_of(&page.issuer.endpoints).to_owned());
+        let logo = brand.and_then(|(brand, revision)| {
+            brand.logo.map(|_| format!("/oidc/{}/logo?{revision}", page.account))
+        });
         let is_confined = page.caller.confinement().is_some();
         let top_bar = TopBar {
             t,
             site: site.clone(),
             account: page.account,
-            logo: brand.and_then(|(brand, revision)| brand.logo.map(|_| revision)),
+            logo: theme.as_ref().and_then(|theme| theme.logo.clone()).or(logo),
             current: tab,
             user: me.user.id,
             name: called(&me.user),
@@ -154,7 +162,8 @@ impl Frame {
             top_bar,
             notice: notice(page),
             once: page.app.draw_id(&page.call.request_once())?.to_string(),
-            styles: styles(page.view, page.account)?,
+            favicon: theme.as_ref().and_then(|theme| theme.favicon.clone()),
+            styles: list_styles(page.view, page.account, theme)?,
             script: SCRIPT,
         })
     }
@@ -187,9 +196,26 @@ fn list_tabs(me: &Me<'_>, current: Tab) -> Result<Vec<TabLink>, Problem> {
     Ok(shown.map(|(tab, count)| (tab.path(), tab.label(me.t), tab == current, count.unwrap_or(0))).collect())
 }
 
-/// The URLs of the style sheet and of the brand's colors.
+/// The URLs of the style sheet, and of that of the account's theme or brand.
 pub(crate) fn styles(rows: &View, account: AccountId) -> Result<Vec<String>, Problem> {
+    list_styles(rows, account, find_theme(rows, account, None)?)
+}
+
+fn list_styles(rows: &View, account: AccountId, theme: Option<PageTheme>) -> Result<Vec<String>, Problem> {
     let brand = settings::brand(rows, account)?.filter(|(brand, _)| brand.color.is_some());
     let colors = brand.map(|(_, revision)| format!("/oidc/{account}/colors.css?{RELEASE}/{revision}"));
-    Ok([assets::PUBLIC_STYLE.path().to_owned()].into_iter().chain(colors).collect())
+    Ok([assets::PUBLIC_STYLE.path().to_owned()]
+        .into_iter()
+        .chain(theme.map(|theme| theme.style).or(colors))
+        .collect())
+}
+
+/// Its URLs have no origin, like all others on these pages.
+fn find_theme(
+    rows: &View,
+    account: AccountId,
+    client: Option<&ClientId>,
+) -> Result<Option<PageTheme>, Problem> {
+    let endpoints = format!("/oidc/{account}");
+    Ok(Themed::find(rows, account, &endpoints, client)?.map(|themed| themed.for_portal()).transpose()?)
 }

@@ -25,7 +25,7 @@ pub(crate) fn remember(page: &Page<'_>, response: &mut Response) -> Result<(), P
 }
 
 /// The application that the link or the cookie names. It may not exist.
-pub(super) fn find_client(page: &Page<'_>) -> Option<ClientId> {
+pub(crate) fn find_client(page: &Page<'_>) -> Option<ClientId> {
     let (named, _) = query::split_off(page.call.query_text(), "client_id");
     let stored = cookie(page.call, &cookie_name(is_secure(page.issuer), &name(page)));
     ClientId::parse(named.first().map(String::as_str).or(stored)?).ok()

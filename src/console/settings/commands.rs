@@ -153,7 +153,7 @@ impl Form<'_> {
         }
         let mut patch: Map<String, Value> = changed.remove_entry("language").into_iter().collect();
         if !changed.is_empty() {
-            let stored = openid_json(self.before.openid.clone());
+            let stored = openid_json(self.before.openid.clone(), None);
             let mut brand = stored.get("brand").and_then(Value::as_object).cloned().unwrap_or_default();
             // Other fields of a first brand are validated without the typed name.
             brand.entry("name").or_insert_with(|| "-".into());

@@ -202,7 +202,7 @@ impl Part {
                 settings.iter().map(|setting| (setting.field.name, (setting.text)(known))).collect()
             }
             Content::OpenId(fields) => {
-                let mut object = openid_json(known.openid.clone());
+                let mut object = openid_json(known.openid.clone(), None);
                 if let Some(object) = object.as_object_mut()
                     && let Some(Value::Object(brand)) = object.remove("brand")
                 {

@@ -201,6 +201,8 @@ pub enum Proof {
     Ldap(LdapProof),
     /// A sign-in link, which stands for the password that is stored at this revision.
     Link { user: UserId, revision: u64 },
+    /// The session that the client's [own sign-in page](openid::own_page) has opened.
+    OwnPage { user: UserId, session: SessionId, client: openid::client::ClientId },
 }
 
 impl Proof {
@@ -219,6 +221,7 @@ impl Proof {
             }
             Self::MailCode { .. } => level::MAILS,
             Self::Link { .. } => level::GUARDS,
+            Self::OwnPage { .. } => level::THEMES,
         }
     }
 
@@ -230,6 +233,7 @@ impl Proof {
             | Self::Passkey { user, .. }
             | Self::MailCode { user, .. }
             | Self::Link { user, .. }
+            | Self::OwnPage { user, .. }
             | Self::Factors(Factors { user, .. })
             | Self::Ldap(LdapProof { user, .. }) => Some(*user),
             Self::NewFactor(new) => Some(new.user),
@@ -261,6 +265,7 @@ impl Proof {
             Self::Provider(_) => "identity provider",
             Self::Ldap(_) => "LDAP password",
             Self::Link { .. } => "sign-in link",
+            Self::OwnPage { .. } => "own sign-in page",
         }
     }
 }
@@ -599,6 +604,9 @@ pub(crate) fn prune(
             }
             if tables::SET_ASIDE_SESSIONS.has(rows, account, id) {
                 remove(rows, tables::SET_ASIDE_SESSIONS.key(account, id));
+            }
+            if tables::OWN_PAGE_SESSION.has(rows, account, id) {
+                remove(rows, tables::OWN_PAGE_SESSION.key(account, id));
             }
             if tables::SESSION_TERMS.has(rows, account, id) {
                 remove(rows, tables::SESSION_TERMS.key(account, id));

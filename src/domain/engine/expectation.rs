@@ -51,6 +51,7 @@ pub enum Resource {
     Registered(Target),
     Network(NetworkName),
     AccessPolicy(PolicyName),
+    Theme(crate::openid::theme::ThemeName),
 }
 
 impl Expectation {
@@ -112,6 +113,7 @@ impl Resource {
             Self::Registered(target) => {
                 tables::REGISTERED.revision(rows, account, target.as_str().as_bytes())
             }
+            Self::Theme(name) => tables::THEME.revision(rows, account, name.as_str().as_bytes()),
             Self::Network(name) => tables::NETWORK.revision(rows, account, name.as_str().as_bytes()),
             Self::AccessPolicy(name) => {
                 tables::ACCESS_POLICY.revision(rows, account, name.as_str().as_bytes())
@@ -143,6 +145,7 @@ impl std::fmt::Display for Resource {
             Self::Provider(id) => write!(f, "identity-provider/{id}"),
             Self::Provisioning(id) => write!(f, "provisioning/{id}"),
             Self::Registered(target) => write!(f, "resource/{target}"),
+            Self::Theme(name) => write!(f, "theme/{name}"),
             Self::Network(name) => write!(f, "network/{name}"),
             Self::AccessPolicy(name) => write!(f, "access-policy/{name}"),
             Self::OpenIdSettings => f.write_str("openid-settings"),

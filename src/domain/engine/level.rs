@@ -275,6 +275,8 @@ pub const BLOCKED_ADDRESSES: u32 = 9;
 pub const ACCOUNTLESS_CLIENTS: u32 = 9;
 /// Organizations, and the settings of clients that use them.
 pub const ORGANIZATIONS: u32 = 9;
+/// Themes, and the own sign-in pages of applications.
+pub const THEMES: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {
@@ -384,6 +386,7 @@ impl Resource {
             Self::Provisioning(_) => PROVISIONING,
             Self::Registered(_) => RESOURCES,
             Self::Network(_) | Self::AccessPolicy(_) => ACCESS_POLICIES,
+            Self::Theme(_) => THEMES,
         }
     }
 }

@@ -175,6 +175,8 @@ pub enum Rejection {
     /// Nobody could sign in for the organization, or administer it, after the change.
     #[error("this would lock the organization out: {0}")]
     OrganizationLockOut(String),
+    #[error("{0} uses the theme")]
+    ThemeInUse(String),
 }
 
 /// The kinds of resources that can be missing.
@@ -215,6 +217,8 @@ pub enum Noun {
     Organization,
     Member,
     Domain,
+    Theme,
+    File,
 }
 
 impl std::fmt::Display for Noun {
@@ -255,6 +259,8 @@ impl std::fmt::Display for Noun {
             Self::Organization => "organization",
             Self::Member => "member",
             Self::Domain => "domain",
+            Self::Theme => "theme",
+            Self::File => "file",
         })
     }
 }
@@ -337,6 +343,7 @@ impl Rejection {
             Self::TooManyAncestors => "too_many_ancestors",
             Self::DeniedByPolicy(_) => "denied_by_policy",
             Self::NetworkInUse(_) => "network_in_use",
+            Self::ThemeInUse(_) => "theme_in_use",
             Self::AlreadyRequested => "already_requested",
             Self::AlreadyMember => "already_member",
             Self::AlreadyDecided => "already_decided",

@@ -588,6 +588,9 @@ fn detail_of(action: &Action) -> String {
         if let crate::session::Proof::Provider(proof) = &new.proof {
             return proof.detail();
         }
+        if let crate::session::Proof::OwnPage { client, .. } = &new.proof {
+            return format!("{}{client}", crate::openid::own_page::DETAIL);
+        }
         new.proof.second()
     } else if let Action::Saml(SamlCommand::SignIn(sign_in)) = action {
         return format!("SAML to {}", sign_in.acs_url);

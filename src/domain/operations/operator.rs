@@ -133,7 +133,7 @@ pub fn rights(rows: &dyn Read, account: AccountId, of: &Principal) -> Result<Opt
 }
 
 /// The rights that a principal has in this session. Whoever holds `*` can create an identity provider and sign in as anybody, so a
-/// session through a provider has none.
+/// session through a provider has none. Nor has one from an application's own sign-in page.
 pub fn rights_in(
     rows: &dyn Read,
     account: AccountId,
@@ -141,7 +141,33 @@ pub fn rights_in(
     session: SessionId,
 ) -> Result<Option<Rights>, Rejection> {
     let Some(rights) = rights(rows, account, of)? else { return Ok(None) };
-    Ok(sessions::via(rows, account, session)?.is_none().then_some(rights))
+    Ok(is_direct(rows, account, session)?.then_some(rights))
+}
+
+/// Whether only the cluster has taken part in the sign-in.
+fn is_direct(rows: &dyn Read, account: AccountId, session: SessionId) -> Result<bool, Rejection> {
+    let parent = crate::openid::session::find(rows, account, session)?.and_then(|own| own.parent);
+    let is_by_own_page = crate::openid::own_page::has_opened(rows, account, parent.unwrap_or(session));
+    Ok(!is_by_own_page && sessions::via(rows, account, session)?.is_none())
+}
+
+/// For a setting that shows the passwords and codes of all users to the caller, who could then sign in as an operator.
+pub(crate) fn must_outrank_all(me: &Me<'_>) -> Result<(), Rejection> {
+    if me.account() != AccountId::DEFAULT {
+        return Ok(());
+    }
+
+    let own = me
+        .session()
+        .map(|session| rights_in(me.rows(), me.account(), me.principal(), session))
+        .transpose()?
+        .flatten();
+    if list(me.rows())?.iter().any(|(_, rights)| Some(*rights) > own) {
+        return Err(Rejection::Forbidden(
+            "an operator, because operators would enter their passwords on that page".to_owned(),
+        ));
+    }
+    Ok(())
 }
 
 /// Keeps a session through an identity provider away from the operators, and from their credentials. Unlike an administrator's
@@ -152,7 +178,7 @@ pub(crate) fn check_provider_session(
     session: SessionId,
     action: &Action,
 ) -> Result<(), Rejection> {
-    if account != AccountId::DEFAULT || sessions::via(rows, account, session)?.is_none() {
+    if account != AccountId::DEFAULT || is_direct(rows, account, session)? {
         return Ok(());
     }
     let mut is_denied = false;
@@ -169,10 +195,10 @@ pub(crate) fn check_provider_session(
         is_denied |= effect == Effect::ChangesOperators || of_changed.flatten().is_some();
     }
 
-    if is_denied {
-        Err(Rejection::Forbidden("a sign-in without an identity provider".to_owned()))
-    } else {
-        Ok(())
+    match (is_denied, sessions::via(rows, account, session)?) {
+        (false, _) => Ok(()),
+        (true, Some(_)) => Err(Rejection::Forbidden("a sign-in without an identity provider".to_owned())),
+        (true, None) => Err(Rejection::Forbidden("a sign-in on the hosted pages".to_owned())),
     }
 }
 
@@ -199,7 +225,7 @@ pub(crate) fn taken_over(context: &Context<'_>, action: &Action) -> Result<Optio
 
     let (rows, account) = (&*context.rows, context.account);
     let is_own_session = crate::openid::api_access::limit_of(rows, account, session)?.is_none()
-        && sessions::via(rows, account, session)?.is_none();
+        && is_direct(rows, account, session)?;
     let in_person = is_own_session.then_some(&principal);
     Ok(yields_to(rows, account, user, in_person)?.then_some(user))
 }

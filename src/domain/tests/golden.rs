@@ -44,6 +44,7 @@ mod sms;
 mod status_lists;
 mod stored;
 mod table_rules;
+mod themes;
 mod variants;
 mod webhooks;
 mod workloads;
@@ -131,7 +132,7 @@ fn every_update_says_what_it_changes() {
 fn what_is_added_inside_a_command_is_given_a_level() {
     let counts = [
         ("Principal", variants::of::<crate::Principal>().len(), 3),
-        ("Proof", variants::of::<crate::session::Proof>().len(), 10),
+        ("Proof", variants::of::<crate::session::Proof>().len(), 11),
         ("Second", variants::of::<crate::session::Second>().len(), 5),
         ("NewKind", variants::of::<crate::session::NewKind>().len(), 3),
         ("SmsProtocol", variants::of::<crate::sms::Protocol>().len(), 3),
@@ -193,6 +194,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         access_requests::commands().into_iter().map(Action::AccessRequest).collect(),
         access_reviews::commands().into_iter().map(Action::AccessReview).collect(),
         organizations::commands().into_iter().map(Action::Organization).collect(),
+        themes::commands().into_iter().map(Action::Theme).collect(),
     ];
     actions.concat()
 }

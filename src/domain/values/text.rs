@@ -103,6 +103,22 @@ text!(
     "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
 );
 text!(
+    /// The name of a theme; case-sensitive.
+    ThemeName,
+    parse,
+    "theme",
+    is_plain_name,
+    "the name of a theme has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
+);
+text!(
+    /// The name of a file of a theme; case-sensitive.
+    FileName,
+    parse,
+    "file",
+    is_plain_name,
+    "the name of a file has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
+);
+text!(
     /// The name of an access policy; case-sensitive.
     PolicyName,
     parse,

@@ -8,7 +8,9 @@ use super::{Proofs, is_refused};
 use crate::requests::{Sample, Things};
 
 /// Members that may be left out of the sample requests.
-const OPTIONAL: [&str; 24] = [
+const OPTIONAL: [&str; 26] = [
+    "layout",
+    "keep_signed_in",
     "administrator",
     "max_members",
     "skip_dns",
@@ -46,7 +48,7 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     let (first, value) = members.iter().next().unwrap();
     let is_large = matches!(
         sample.name.split('/').nth(4),
-        Some("clients" | "identity-providers" | "networks" | "openid")
+        Some("clients" | "identity-providers" | "networks" | "openid" | "themes")
     ) || sample.name.ends_with("/{review}/decisions")
         || sample.name.contains("{organization}/identity-providers");
     let limit_kib = match (members.contains_key("config"), is_large) {
@@ -75,6 +77,7 @@ fn spoiled(sample: &Sample, body: &Value) -> Vec<(String, Vec<u8>)> {
     let may_be_empty = [
         "POST /api/apikeys/user/{user}",
         "POST /v1/cluster/step-down",
+        "POST /v1/accounts/{account}/sign-in-requests/{handle}/complete",
         "POST /v1/accounts/{account}/organizations/{organization}/domains/{domain}/verify",
         "POST /v1/accounts/{account}/users/{user}/factors/totp",
     ];
@@ -155,7 +158,9 @@ async fn every_spoiled_body_is_refused_by_every_route_and_changes_nothing() {
             is_refused(sample.name, &reply);
             // OAuth's own endpoints take forms, of which this is none.
             let is_form = kind.contains("form-url") && sample.path.starts_with("/api/v1/auth/");
-            let expected = if is_form { 400 } else { 415 };
+            // The body may be the file itself, of which this is none.
+            let is_file = sample.name.ends_with("/files/{file}");
+            let expected = if is_form || is_file { 400 } else { 415 };
             assert_eq!(reply.status, expected, "{} {kind}", sample.name);
         }
     }

@@ -31,6 +31,7 @@ mod rodmena_cluster;
 mod saml;
 mod sms;
 mod status_lists;
+mod themes;
 mod tokens;
 mod trouble;
 mod webhooks;

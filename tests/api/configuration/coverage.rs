@@ -26,6 +26,7 @@ const SECTIONS: &[(&str, &[&str], &[&str])] = &[
     ("networks", &["networks/{network}"], &["name"]),
     ("access_policies", &["access-policies/{policy}"], &["name"]),
     ("sms", &["sms"], &[]),
+    ("themes", &["themes/{theme}", "themes/{theme}/files/{file}"], &["content"]),
     ("password_source", &["password-source"], &[]),
 ];
 
@@ -37,6 +38,7 @@ const OTHERS: &[(&str, &[&str])] = &[
         "credentials",
         &[
             "sign-in",
+            "sign-in-requests",
             "password",
             "password-reset",
             "tokens",

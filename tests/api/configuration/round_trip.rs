@@ -31,11 +31,22 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
     assert_eq!(root.ask("GET", "/service-accounts/billing/keys").await.items()[0]["status"], "revoked");
     assert_eq!(root.ask("GET", "/directories/entra/keys").await.items()[0]["status"], "revoked");
     let mut export = root.export().await;
-    assert_eq!(export, without_secrets(config.clone()));
+    let mut expected = without_secrets(config.clone());
+    expected["themes"]["shop"]["files"] = export["themes"]["shop"]["files"].clone();
+    assert_eq!(export, expected);
     root.must_match(&config).await;
     root.must_match(&export).await;
 
+    // An export has only the hashes of files.
     let empty = Pipeline::new().await;
+    assert!(empty.apply(&export).await.is(422).json.to_string().contains("give the file itself"));
+    for (name, content) in config["themes"]["shop"]["files"].as_object().unwrap() {
+        empty
+            .ask("PUT", &format!("/themes/shop/files/{name}"))
+            .json(&json!({"content": content}))
+            .await
+            .is(200);
+    }
     warns(empty.apply(&export).await, "identity_providers.corp: has no `client_secret`");
     empty.must_match(&export).await;
     export["webhooks"]["https://hooks.stories.test/a"].as_object_mut().unwrap().remove("header");
@@ -51,7 +62,8 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
 
 /// Drops about half of the optional fields.
 fn thinned(runner: &mut TestRunner) -> Value {
-    const REQUIRED: [&str; 28] = [
+    const REQUIRED: [&str; 29] = [
+        "files",
         "organizations",
         "ranges",
         "applications",

@@ -62,6 +62,26 @@ fn has_code(tab: &Tab) {
 }
 
 #[tokio::test]
+async fn the_email_and_its_page_have_the_theme_of_the_application() {
+    let post = Post::new();
+    let account = shop(&post).await;
+    let theme = json!({"brand": {"name": "Trailhead", "color": "#a8482a"}, "layout": "split"});
+    account.send(&post, 0, "PUT", "/themes/shop", theme).await.is(201);
+    account.send(&post, 0, "PATCH", "/clients/orders", json!({"theme": "shop"})).await.is(200);
+
+    let email = address("new");
+    at_application(&post, &account, &[])
+        .await
+        .follow("Create an account")
+        .await
+        .submit(&[("email", &email)])
+        .await;
+    let letter = post.letter(&email, "Trailhead").await;
+    assert!(letter.html.contains("bgcolor=\"#a8482a\""), "{}", letter.html);
+    Tab::new(&post).open(&link_in(&letter)).await.says("data-layout=\"split\"");
+}
+
+#[tokio::test]
 async fn the_browser_that_registers_continues_the_request_once() {
     let post = Post::new();
     let account = shop(&post).await;

@@ -1,8 +1,8 @@
 //! Every way in against the events that end access, on each of three nodes. `docs/reference/revocation.md` has the rules.
 
 use Way::{
-    AccessToken, ApiToken, AppPassword, Bind, Bound, OrganizationToken, Password, Provider, ProviderToken,
-    ProxyCookie, RefreshToken, Saml, Sso,
+    AccessToken, ApiToken, AppPassword, Bind, Bound, OrganizationToken, OwnPage, Password, Provider,
+    ProviderToken, ProxyCookie, RefreshToken, Saml, Sso,
 };
 use conclave_ldap::ResultCode;
 use serde_json::{Value, json};
@@ -10,6 +10,7 @@ use support::browser::Browser;
 use support::harness::{Account, NEW_PASSWORD, PASSWORD};
 use support::ldap::Connection;
 use support::openid::{Application, CALLBACK, code_in};
+use support::themes;
 
 use super::{Stage, click, come_back, open, person};
 use crate::factors::text;
@@ -33,6 +34,8 @@ enum Way {
     /// An open LDAP connection, bound with the user's password.
     Bound,
     Password,
+    /// The password on an application's own sign-in page, in a new browser.
+    OwnPage,
     Bind,
     AppPassword,
     Provider,
@@ -49,13 +52,14 @@ const ALL: &[Way] = &[
     ProviderToken,
     Bound,
     Password,
+    OwnPage,
     Bind,
     AppPassword,
     Provider,
 ];
 
 /// What the user can do again after all sessions have ended.
-const SIGN_INS: &[Way] = &[Password, Bind, AppPassword, Provider];
+const SIGN_INS: &[Way] = &[Password, OwnPage, Bind, AppPassword, Provider];
 
 /// The method, the path below the account and the body of a request, and the ways in that are open afterwards.
 type Event = (&'static str, &'static str, Value, Vec<Way>);
@@ -77,7 +81,7 @@ fn histories() -> Vec<Vec<Event>> {
     vec![
         vec![
             ("POST", "/users/ann/disable", none(), vec![]),
-            ("POST", "/users/ann/enable", none(), vec![Password, Bind, Provider]),
+            ("POST", "/users/ann/enable", none(), vec![Password, OwnPage, Bind, Provider]),
         ],
         vec![("DELETE", "/users/ann", none(), vec![])],
         vec![("PUT", "/users/ann/password", json!({"new_password": NEW_PASSWORD}), vec![Provider])],
@@ -86,14 +90,19 @@ fn histories() -> Vec<Vec<Event>> {
         vec![
             ("DELETE", MEMBER, none(), vec![ApiToken, Password]),
             // The browser is still signed in, so it gets new codes and assertions.
-            ("PUT", MEMBER, none(), vec![ApiToken, Sso, Saml, Password, Bind, AppPassword, Provider]),
+            (
+                "PUT",
+                MEMBER,
+                none(),
+                vec![ApiToken, Sso, Saml, Password, OwnPage, Bind, AppPassword, Provider],
+            ),
         ],
         vec![
             (
                 "PATCH",
                 "/settings",
                 require_mfa(true),
-                all_but(&[Bound, Password, Bind, AppPassword, Provider]),
+                all_but(&[Bound, Password, OwnPage, Bind, AppPassword, Provider]),
             ),
             ("PATCH", "/settings", require_mfa(false), all_but(&[Bound])),
         ],
@@ -106,7 +115,12 @@ fn histories() -> Vec<Vec<Event>> {
             ("PUT", IN_ACME, json!({}), all_but(&[OrganizationToken])),
         ],
         vec![("DELETE", "/organizations/acme", none(), all_but(&[OrganizationToken]))],
-        vec![("PATCH", PROVIDER, json!({"exclusive": true}), all_but(&[Sso, Saml, Bound, Password, Bind]))],
+        vec![(
+            "PATCH",
+            PROVIDER,
+            json!({"exclusive": true}),
+            all_but(&[Sso, Saml, Bound, Password, OwnPage, Bind]),
+        )],
         vec![
             ("PATCH", "/clients/wiki", origins("https://other.test"), all_but(&[ProxyCookie])),
             ("PATCH", "/clients/wiki", origins(WIKI), all_but(&[ProxyCookie])),
@@ -126,6 +140,7 @@ struct Holder<'s> {
     dn: String,
     browser: Browser,
     site: Site<'s>,
+    with_own_page: Application,
     /// One for each node.
     connections: Vec<Connection>,
 }
@@ -209,6 +224,9 @@ impl<'s> Holder<'s> {
             connections.push(connection);
         }
 
+        let settings = json!({"access": {"groups": ["Staff"]}, "sign_in_url": themes::OWN_PAGE});
+        let with_own_page = Application::of(client, account, settings).await;
+
         let (access_token, refresh_token) = (tokens.text("access_token"), tokens.text("refresh_token"));
         Self {
             stage,
@@ -221,6 +239,7 @@ impl<'s> Holder<'s> {
             dn,
             browser,
             site,
+            with_own_page,
             connections,
         }
     }
@@ -250,10 +269,23 @@ impl<'s> Holder<'s> {
             Password => {
                 text(&account.sign_in(client, node, "ann", PASSWORD).await).contains("\"access_token\"")
             }
+            OwnPage => has_code(self.pass_own_page().await),
             Bind => binds(PASSWORD).await,
             AppPassword => binds(&self.app_password).await,
             Provider => has_code(self.stage.visit_as_ann().await),
         }
+    }
+
+    /// The URL at which a new browser leaves.
+    async fn pass_own_page(&self) -> Option<String> {
+        let (Stage { client, account, .. }, mut browser) = (self.stage, self.stage.browser());
+        let url = open(&mut browser, &self.with_own_page.request(&[])).await.err()?;
+        let (_, handle) = url.strip_prefix(themes::OWN_PAGE)?.split_once("request=")?;
+
+        let tokens = themes::sign_in(client, account, handle, "ann").await.json;
+        let completed =
+            themes::complete(client, account, handle, tokens["access_token"].as_str()?).await.is(200);
+        open(&mut browser, &themes::path_of(&completed.json["continue_url"])).await.err()
     }
 
     async fn find_open_ways(&mut self, node: usize) -> Vec<Way> {

@@ -1,4 +1,4 @@
-"""What the suite's browser does on the hosted pages."""
+"""What the suite's browser does on the hosted pages, and on an own sign-in page."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -8,13 +8,15 @@ Task = dict[str, Any]
 LAST_TASK = "keep the last page"
 KEEP = ["wait", "css", "h1", 10, ".", "update-image-placeholder-optional"]
 FAPI = "fapi2-security-profile-final"
+# The URLs of the hosted form and of the own page.
+FORMS = "*/sign-in?*"
 
 
 def click(selector: str) -> list[str]:
     return ["click", "css", selector, "optional"]
 
 
-def configure_browser(url: str, suite_url: str, password: str) -> dict[str, Any]:
+def configure_browser(url: str, suite_url: str, password: str, has_own_page: bool) -> dict[str, Any]:
     """The default tasks, and those of the modules that need others."""
 
     def task(name: str, *commands: Sequence[object], match: str = f"{url}/*") -> Task:
@@ -22,9 +24,12 @@ def configure_browser(url: str, suite_url: str, password: str) -> dict[str, Any]
 
     def sign_in(name: str) -> Task:
         typing = [["text", "id", "login", name, "optional"], ["text", "id", "password", password, "optional"]]
+        if has_own_page:
+            # Not optional: the hosted form lacks this button, so the module fails there.
+            return task("sign in on the own page", *typing, ["click", "id", "own"], match=FORMS)
         return task("sign in", *typing, click("form[action=sign-in] button.primary"))
 
-    keep_form = task("keep the form", KEEP, match=f"{url}/*/sign-in*")
+    keep_form = task("keep the form", KEEP, match=FORMS)
     keep_page = task(LAST_TASK, KEEP)
     deny = task("deny", click("button[value=refuse]"))
     confirm = task("confirm", click("form[action=logout] button.primary"))

@@ -52,7 +52,7 @@ def run_plan(suite: Suite, cluster: Cluster, argument: str) -> bool:
     configuration = {
         "alias": alias,
         "server": {"discoveryUrl": f"{cluster.issuer}/.well-known/openid-configuration"},
-        **configure_browser(cluster.base, suite.url, PASSWORD),
+        **configure_browser(cluster.base, suite.url, PASSWORD, plan.has_own_page),
         **plan.prepare(cluster, f"{suite.url}/test/a/{alias}"),
     }
 

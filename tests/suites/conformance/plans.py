@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from clients.cluster import Cluster, run
+from own_page import start_own_page
 
 Configuration = dict[str, Any]
 
@@ -18,6 +19,7 @@ class Plan:
     # Gets the URL with which those of the clients begin, and returns their part of the configuration.
     prepare: Callable[[Cluster, str], Configuration]
     may_warn: bool = True
+    has_own_page: bool = False
 
 
 def create_secret_clients(cluster: Cluster, url: str, **more: str) -> Configuration:
@@ -33,6 +35,10 @@ def create_secret_clients(cluster: Cluster, url: str, **more: str) -> Configurat
 
 def create_backchannel_clients(cluster: Cluster, url: str) -> Configuration:
     return create_secret_clients(cluster, url, backchannel_logout_uri=f"{url}/backchannel_logout")
+
+
+def create_own_page_clients(cluster: Cluster, url: str) -> Configuration:
+    return create_secret_clients(cluster, url, sign_in_url=start_own_page(cluster))
 
 
 def open_registration(cluster: Cluster, _url: str) -> Configuration:
@@ -82,6 +88,9 @@ FAPI = {
 PLANS = {
     "config": Plan("oidcc-config-certification-test-plan", {}, create_secret_clients),
     "basic": Plan("oidcc-basic-certification-test-plan", DISCOVERY | STATIC, create_secret_clients),
+    "ownpage": Plan(
+        "oidcc-basic-certification-test-plan", DISCOVERY | STATIC, create_own_page_clients, has_own_page=True
+    ),
     "formpost": Plan("oidcc-formpost-basic-certification-test-plan", DISCOVERY | STATIC, create_secret_clients),
     "logout": Plan("oidcc-rp-initiated-logout-certification-test-plan", CODE | STATIC, create_secret_clients),
     "backchannel": Plan(

@@ -4,7 +4,8 @@
 #
 #   SUITE_URL=https://localhost:8443 tests/run conformance -- [PLAN[:PART_OF_MODULE_NAME,...] ...]
 #
-# The plans are config, basic, formpost, logout, backchannel, thirdparty and fapi2; by default all. A failed module fails the
+# The plans are config, basic, ownpage, formpost, logout, backchannel, thirdparty and fapi2; by default all. ownpage is basic
+# through an application's own sign-in page, and a module fails there if the hosted form appears. A failed module fails the
 # run, and so does a warning in fapi2. LOGS [target/suites/conformance] gets the log of each module, and as HTML each page
 # that the suite keeps for review: read them.
 set -euo pipefail

@@ -26,3 +26,8 @@ done
 # The suite `sdk` does the same for the TypeScript SDK.
 install_npm_project scripts/clients/mcp_typescript
 (cd "$npm_project" && npm run lint && npm run typecheck)
+
+# The console's scripts since these checks. Each is a module of its own.
+cp src/console/pages/theme.js "$npm_project/theme.mjs"
+(cd "$npm_project" && npx biome lint --error-on-warnings theme.mjs &&
+  npx tsc --ignoreConfig --noEmit --strict --checkJs --target esnext --lib esnext,dom --types '' theme.mjs)

@@ -4,6 +4,7 @@ at_domain.py DOMAIN ARGUMENT ...
 """
 
 import sys
+from typing import Any
 
 from scim2_cli import cli
 from scim2_tester import filling
@@ -12,7 +13,7 @@ domain = sys.argv.pop(1)
 get_example = filling.get_random_example_value
 
 
-def get_example_at_domain(context, path):
+def get_example_at_domain(context: Any, path: Any) -> Any:
     binding = path.resolve()
     is_email = binding and binding.target_field_name == "value" and "email" in binding.target_model.__name__.lower()
     if is_email or str(path).endswith(("userName", "emails.value")):

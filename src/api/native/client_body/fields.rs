@@ -11,7 +11,7 @@ use super::choices::{
 use super::declare::{Bounds, Context, Member, Shape, client_fields};
 use super::values::{
     backchannel, contact_url, home_page, lifetime, name, prefixes, resource, resources, scopes, service,
-    unchanged, uris,
+    sign_in_url, theme, unchanged, uris,
 };
 use crate::app::openid::keys::MAX_ACCESS_SECS;
 use crate::domain::openid::client::{ClientSetting, ClientType};
@@ -167,6 +167,11 @@ client_fields! {
         /// Whether a user without an organization may create one while signing in. It requires `organizations`. Default: `false`.
         organization_sign_up: bool, Bounds::NONE, unchanged
             => |is_allowed| ClientSetting::Option(ClientOption::OrganizationSignUp(is_allowed.unwrap_or_default()));
+        /// The name of the theme of its hosted pages and emails. Default: the account's.
+        theme: String, Bounds::NONE, theme => |name| ClientSetting::Option(ClientOption::Theme(name));
+        /// Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees passwords,
+        /// so setting it requires `*`.
+        sign_in_url: String, Bounds::NONE, sign_in_url => |url| ClientSetting::Option(ClientOption::SignInUrl(url));
         /// Whether the URIs of a confidential client may use `http` on any host, for a private network. Default: `false`.
         allow_http: bool, Bounds::NONE, unchanged
             => |allows| ClientSetting::Option(ClientOption::AllowsHttp(allows.unwrap_or_default()));

@@ -1,8 +1,10 @@
 //! The parsers that `fields.rs` names: for the lifetimes, scopes and URIs of a client.
 
 use super::declare::Member;
+use crate::domain::openid::own_page;
 use crate::domain::openid::prefix;
 use crate::domain::openid::redirect::RedirectUri;
+use crate::domain::openid::theme::ThemeName;
 use crate::domain::{Email, Label, Lifetime, Permission, Rejection, ServiceId};
 use crate::http::problem::Problem;
 use crate::native::client_options::{each, label};
@@ -62,6 +64,14 @@ pub(super) fn backchannel(text: &str, member: &Member<'_>) -> Result<RedirectUri
 
 pub(super) fn home_page(text: &str, member: &Member<'_>) -> Result<Label, Problem> {
     Ok(web_page(text, member.name)?)
+}
+
+pub(super) fn theme(text: &str, _: &Member<'_>) -> Result<ThemeName, Problem> {
+    Ok(ThemeName::parse(text)?)
+}
+
+pub(super) fn sign_in_url(text: &str, _: &Member<'_>) -> Result<Label, Problem> {
+    Ok(own_page::parse_url(text)?)
 }
 
 pub(super) fn contact_url(text: &str, member: &Member<'_>) -> Result<Label, Problem> {

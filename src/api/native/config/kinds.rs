@@ -15,15 +15,17 @@ mod roles;
 mod service_accounts;
 mod settings;
 mod sms;
+mod themes;
 mod webhooks;
 
 use super::kind::Kind;
 
 /// Each kind follows those that it refers to.
-pub(super) const KINDS: [&dyn Kind; 15] = [
+pub(super) const KINDS: [&dyn Kind; 16] = [
     &roles::Roles,
     &groups::Groups,
     &service_accounts::ServiceAccounts,
+    &themes::Themes,
     &clients::Clients,
     &provisioning::ProvisionedClients,
     &providers::Providers,

@@ -24,6 +24,7 @@ use crate::domain::configuration::{
     self, ConfigurationCommand, Draft, MAX_ACTIONS, MAX_OBJECTS, Object, Plan,
 };
 use crate::domain::effective::preview::Preview;
+use crate::domain::openid::theme::ThemeCommand;
 use crate::domain::{Action, Command, Rejection, authority};
 use crate::http::problem::Problem;
 use crate::replica::{MAX_COMMAND_BYTES, encode_command};
@@ -113,7 +114,17 @@ pub(super) fn plan(
     let command =
         caller.command(request, Vec::new(), Action::Configuration(ConfigurationCommand::Apply(plan)));
     if encode_command(&command)?.len() > MAX_COMMAND_BYTES {
-        return Err(too_large(&format!("{} KiB of changes", MAX_COMMAND_BYTES / 1024)));
+        let has_files = command
+            .action
+            .each()
+            .iter()
+            .any(|one| matches!(one, Action::Theme(ThemeCommand::PutFile { .. })));
+        let files = if has_files {
+            ", including new files of themes, which `conclave theme upload` can add first"
+        } else {
+            ""
+        };
+        return Err(too_large(&format!("{} KiB of changes{files}", MAX_COMMAND_BYTES / 1024)));
     }
     let view = PlanView { changes, warnings, digest: format!("{digest:032x}") };
     Ok(Planned { view, command, address: request.address, denials })

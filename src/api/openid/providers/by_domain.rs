@@ -22,7 +22,6 @@ use crate::http::problem::Problem;
 use crate::http::query;
 use crate::openid::pages::{Frame, OneField};
 use crate::openid::pending::PendingRequest;
-use crate::openid::texts::fill;
 use crate::openid::visit::Visit;
 use crate::openid::{redirect, with_query};
 
@@ -87,7 +86,7 @@ pub(in crate::openid) fn continue_with_sso(
 
     let page = OneField {
         frame: visit.frame(None)?.with_form("sign-in", hidden.clone()),
-        title: &fill(t.continue_with, &[("app", SSO)]),
+        title: &visit.fill(t.continue_with, &[("app", SSO)]),
         text: t.sso_hint,
         action: "sign-in",
         hidden: &hidden,

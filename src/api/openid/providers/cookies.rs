@@ -22,13 +22,13 @@ const MAX_INLINE_BYTES: usize = 1_500;
 const MAX_COOKIE_BYTES: usize = 3_800;
 const OTHER_ACCOUNT_FOR_S: u64 = 30 * 86_400;
 
-pub(super) fn get<'c>(visit: &Visit<'c>, name: &str) -> Option<&'c str> {
+pub(in crate::openid) fn get<'c>(visit: &Visit<'c>, name: &str) -> Option<&'c str> {
     let name = cookie_name(is_secure(&visit.urls), &format!("{name}-{}", visit.account));
     cookie(visit.call, &name).filter(|value| !value.is_empty())
 }
 
 /// The names and values of all cookies whose names begin so, of any account.
-pub(super) fn beginning_with<'c>(visit: &Visit<'c>, start: &str) -> Vec<(&'c str, &'c str)> {
+pub(in crate::openid) fn beginning_with<'c>(visit: &Visit<'c>, start: &str) -> Vec<(&'c str, &'c str)> {
     let start = cookie_name(is_secure(&visit.urls), start);
     all_cookies(visit.call).filter(|(name, _)| name.starts_with(&start)).collect()
 }
@@ -44,11 +44,15 @@ pub(super) fn set(
 }
 
 /// Deletes a cookie, if the browser has it.
-pub(super) fn delete(visit: &Visit<'_>, response: &mut Response, name: &str) -> Result<(), Problem> {
+pub(in crate::openid) fn delete(
+    visit: &Visit<'_>,
+    response: &mut Response,
+    name: &str,
+) -> Result<(), Problem> {
     if get(visit, name).is_some() { set_for(visit, response, name, "", 0) } else { Ok(()) }
 }
 
-pub(super) fn set_for(
+pub(in crate::openid) fn set_for(
     visit: &Visit<'_>,
     response: &mut Response,
     name: &str,

@@ -8,7 +8,7 @@
 
 pub(super) mod by_domain;
 pub(super) mod callback;
-mod cookies;
+pub(super) mod cookies;
 pub mod identities;
 pub(super) mod notice;
 pub(super) mod of_organization;
@@ -74,7 +74,7 @@ impl ProviderButton {
         Self {
             url,
             icon: icons::of_provider(provider.kind()),
-            text: fill(visit.texts.continue_with, &[("app", provider.name.as_str())]),
+            text: visit.fill(visit.texts.continue_with, &[("app", provider.name.as_str())]),
         }
     }
 }
@@ -114,7 +114,7 @@ impl ProviderOffer {
         let local_url = || by_domain::keep_local(pending.through(visit, "sign-in"), true);
         Ok(Self {
             buttons,
-            sso: has_hidden_domain.then(|| fill(visit.texts.continue_with, &[("app", SSO)])),
+            sso: has_hidden_domain.then(|| visit.fill(visit.texts.continue_with, &[("app", SSO)])),
             local_url: (is_enforced && !is_local).then(local_url),
             routing_url: None,
             is_local: is_enforced && is_local,
@@ -192,7 +192,7 @@ pub(super) fn ask_for_provider_mfa(
     let named = [("app", provider.name.as_str())];
     let text = fill(visit.texts.provider_mfa_needed, &named);
     let url = pending.through(visit, &start_page(&provider));
-    let button = fill(visit.texts.continue_with, &named);
+    let button = visit.fill(visit.texts.continue_with, &named);
     let page = MessagePage { title: visit.texts.factors, text: &text, on: Some((&url, &button)) };
     visit.message_page(StatusCode::OK, page).map(Some)
 }

@@ -4,11 +4,10 @@ use askama::Template;
 use conclave_saml::Outgoing;
 use serde::Deserialize;
 use warp::http::StatusCode;
-use warp::http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_FRAME_OPTIONS};
+use warp::http::header::X_FRAME_OPTIONS;
 use warp::reply::Response;
 
 use super::{arrive, incoming, is_post, post, rejection_page, unknown_page};
-use crate::app::Failure;
 use crate::app::saml::logout::{Logout, Received, Then};
 use crate::call::Call;
 use crate::domain::SessionId;
@@ -62,7 +61,7 @@ pub(crate) async fn receive(api: &Api, call: &Call, account: &str, client: &str)
         Ok(Received::Unconfirmed(logout)) => visit.go_to("logout", &[("saml", &sealed(&logout)?)]),
         Ok(Received::Response) => {
             let mut response = signed_out_page(&visit)?;
-            response.headers_mut().insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(FRAMED_POLICY));
+            crate::openid::pages::set_policy(&mut response, FRAMED_POLICY, visit.theme()?.as_ref())?;
             response.headers_mut().remove(X_FRAME_OPTIONS);
             Ok(response)
         }
@@ -144,11 +143,7 @@ fn frames_page(visit: &Visit<'_>, requests: &[Outgoing], next: String) -> Answer
          script-src 'sha256-{SCRIPT_HASH}'; frame-src 'self' {}",
         origins.join(" ")
     );
-    let policy = HeaderValue::from_bytes(policy.as_bytes())
-        .map_err(|_| Failure::Internal("a policy is not a valid header value"))?;
-    let mut response = visit.show(StatusCode::OK, &Frames { frame: visit.frame(None)?, requests, next })?;
-    response.headers_mut().insert(CONTENT_SECURITY_POLICY, policy);
-    Ok(response)
+    visit.show_with(StatusCode::OK, &Frames { frame: visit.frame(None)?, requests, next }, &policy)
 }
 
 /// The origin of a request's URL, unless it has characters with another meaning in a policy.

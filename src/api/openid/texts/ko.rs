@@ -9,7 +9,7 @@ pub(super) const TEXTS: Texts = Texts {
     sign_in: "로그인",
     sign_in_to: "{app}에 로그인",
     sign_in_at: "{app}에 로그인",
-    continue_to: "{app}(으)로 계속",
+    continue_to: "{app}(으)로 이동",
     or_else: "또는",
     login: "이메일 또는 사용자 이름",
     password: "비밀번호",

@@ -505,11 +505,6 @@ impl Texts {
         matches!(self.tag, "ar" | "he")
     }
 
-    /// The parts of `continue_to` before and after the name of the application, which the page emphasizes.
-    pub(super) fn around_application(&self) -> (&'static str, &'static str) {
-        self.continue_to.split_once("{app}").unwrap_or_default()
-    }
-
     /// Says whether two-step verification is on. The second sentence of both texts is about the password.
     pub fn describe_factors(&self, is_on: bool, names_methods: bool) -> &'static str {
         let text = if is_on { self.factors_on } else { self.factors_off };

@@ -81,11 +81,11 @@ impl Contents<'_> {
     }
 }
 
-/// Removes what only a response has, or what names this account.
+/// Removes what only a response has, or what is made for this account.
 fn remove_local_members(body: &mut Value) {
     if let Some(members) = body.as_object_mut() {
         members.retain(|name, value| match name.as_str() {
-            "created_at" | "updated_at" | "service_account" => false,
+            "created_at" | "updated_at" | "service_account" | "theme" | "sign_in_url" => false,
             "enabled" => *value == Value::Bool(false),
             _ => true,
         });

@@ -24,7 +24,8 @@ use crate::domain::mail::link::{self, Purpose};
 use crate::domain::mail::outbox::{Content, Mail, Notice};
 use crate::domain::mail::text::{self, MailText, SUPPORT, in_braces};
 use crate::domain::mail::{invitation, support};
-use crate::domain::openid::settings;
+use crate::domain::openid::client::ClientId;
+use crate::domain::openid::{settings, theme};
 use crate::domain::{AccountId, Label, Principal, Rejection, UserId, readable, user};
 use crate::secret::Secret;
 
@@ -125,7 +126,12 @@ impl App {
         tried: Option<&MailText>,
     ) -> Result<RenderedMail, Failure> {
         let issuer = self.openid_place(rows, account)?.ok_or(Rejection::NoMail)?;
-        let settings = settings::with_logo(rows, account)?;
+        let mut settings = settings::with_logo(rows, account)?;
+        if let Some(look) = theme::Look::find(rows, account, find_application(rows, account, mail)?.as_ref())?
+        {
+            let host = Label::parse(host_of(&issuer.endpoints))?;
+            settings.brand = Some(look.apply_to(rows, account, settings.brand, host)?);
+        }
         let (kind, mail) = (mail.content.text_kind(), &self.dated(rows, mail));
         let site = site(settings.brand.as_ref().map(|brand| brand.name.to_string()), &issuer.endpoints);
         let known = self.mail_values(rows, account, mail, site, tried.is_some())?;
@@ -448,6 +454,16 @@ fn detail(texts: &Texts, content: &Content) -> (&'static str, String) {
 fn quoted(texts: &Texts, name: &Label) -> Option<String> {
     let is_shown = !name.as_str().is_empty() && !has_link(name.as_str());
     is_shown.then(|| fill(texts.get("quoted"), &[("name", name.as_str())]))
+}
+
+/// The application where the flow of an email began.
+fn find_application(rows: &View, account: AccountId, mail: &Mail) -> Result<Option<ClientId>, Rejection> {
+    let way_back = match (links::name_in(mail), mail.user) {
+        (Some(name), _) => hosted::of_link(rows, account, name.link)?,
+        (None, Some(user)) => hosted::of_user(rows, account, user)?,
+        (None, None) => None,
+    };
+    Ok(way_back.map(|way_back| way_back.client))
 }
 
 /// The name of the organization, unless it contains an address. Otherwise the host of the cluster.

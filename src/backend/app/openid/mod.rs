@@ -26,6 +26,7 @@ pub(super) mod membership;
 mod notices;
 mod optimistic;
 pub mod organization;
+pub mod own_page;
 mod policy_records;
 pub mod preview;
 pub mod profile;

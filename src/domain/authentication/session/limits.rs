@@ -74,7 +74,7 @@ pub fn of(rows: &dyn Read, account: AccountId) -> Result<SessionLimits, Rejectio
 }
 
 /// The lifetime that a new session gets.
-pub(super) fn grant_lifetime(
+pub(crate) fn grant_lifetime(
     context: &Context<'_>,
     profile: TokenProfile,
     requested: Lifetime,

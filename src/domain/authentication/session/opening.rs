@@ -8,6 +8,7 @@ use super::{
 use crate::directory::ldap::{self, LdapProof};
 use crate::factor::required::{self, Way};
 use crate::federation::{self, ProviderProof};
+use crate::openid::own_page;
 use crate::openid::session::{self as proofs, Factor, SessionProof};
 use crate::organization::access;
 use crate::rows::tables;
@@ -33,6 +34,8 @@ fn admit(
 ) -> Result<Result<(Opening, SessionProof), Reply>, Rejection> {
     let admitted = if let Proof::Provider(proof) = &new.proof {
         admit_by_provider(context, new, proof, browser)?
+    } else if let Proof::OwnPage { session, client, .. } = &new.proof {
+        Ok(own_page::admit(context, new, (*session, client))?)
     } else {
         admit_by_credential(context, new, browser)?
     };
@@ -158,6 +161,7 @@ fn hold_back(
         | Proof::Provider(_)
         | Proof::Ldap(_)
         | Proof::Link { .. }
+        | Proof::OwnPage { .. }
         | Proof::MailCode { .. } => {
             let wants_more = matches!(
                 proof,
@@ -238,7 +242,9 @@ pub(crate) fn sign_in_browser(
     session.used_at = context.at;
     save(context, &session)?;
     tables::SESSION_EXPIRY.put(context.rows, context.account, &expiry_key(&session), &())?;
-    if proofs::is_strong(&proven.factors) || opening.method.via().is_some() {
+    own_page::note_sign_in(context, before, new)?;
+    let is_by_own_page = matches!(new.proof, Proof::OwnPage { .. });
+    if proofs::is_strong(&proven.factors) || opening.method.via().is_some() || is_by_own_page {
         // The request names the session that it opens, so it works only once. That session is stored too, already
         // expired: otherwise the request could be replayed.
         open_as(context, Opening { expires_at: context.at, ..opening }, &NewRefresh::None)?;
@@ -256,15 +262,18 @@ fn remove_secret(context: &mut Context<'_>, browser: SessionId) -> Result<(), Re
     Ok(())
 }
 
-/// Opens a session. Stores the factors that the user proved, if it was not just a password.
+/// Opens a session. Stores the factors that the user proved, if it was not just a password, entered just now.
 fn open_proven(
     context: &mut Context<'_>,
     opening: Opening,
     proven: &SessionProof,
     new: &NewSession,
 ) -> Result<Reply, Rejection> {
-    if !proofs::is_usual(&proven.factors) {
+    if !proofs::is_usual(&proven.factors) || proven.at != context.at {
         proofs::show(context, new.id, proven)?;
+    }
+    if matches!(new.proof, Proof::OwnPage { .. }) {
+        own_page::note_sign_in(context, new.id, new)?;
     }
     open_as(context, opening, &new.refresh)
 }
@@ -275,7 +284,8 @@ fn shown(proof: &Proof) -> Vec<Factor> {
         | Proof::PasswordAndMore { .. }
         | Proof::ApiKey { .. }
         | Proof::Ldap(_)
-        | Proof::Link { .. } => {
+        | Proof::Link { .. }
+        | Proof::OwnPage { .. } => {
             return vec![Factor::Password];
         }
         Proof::Passkey { .. } => return vec![Factor::Passkey],
@@ -389,7 +399,7 @@ fn prove(context: &Context<'_>, proof: &Proof) -> Result<(Principal, Method, Tim
         }
         Proof::Passkey { user, .. } => (*user, Method::Passkey),
         Proof::MailCode { user, .. } => (*user, Method::MailCode),
-        Proof::Provider(_) => return Err(Rejection::BadCredentials),
+        Proof::Provider(_) | Proof::OwnPage { .. } => return Err(Rejection::BadCredentials),
         Proof::Ldap(proof) => (proof.user, proof.check(context)?),
     };
     Ok((Principal::User(user), method, Timestamp(u64::MAX)))

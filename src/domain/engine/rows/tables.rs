@@ -1,10 +1,12 @@
 //! The tables of accounts with their tags. A tag must never be reused for another table.
 //!
-//! A new table of accounts has one row type, and takes the next number from `0x100`.
+//! A new table of accounts has one row type, and takes the next number from `0x100`. `declare.rs` explains the columns.
 
 mod checks;
+mod declare;
 mod global;
 
+use declare::tables;
 pub(crate) use global::*;
 
 use super::void::Void;
@@ -69,8 +71,8 @@ use crate::level::{
     INVITATION_PROFILES, KEPT_END_DATES, KEYCLOAK_MAPPERS, LARGE_LOGOS, LASTING_USES, LDAP, LDAP_SOURCES,
     MAILS, OFFBOARDING, ONBOARDING, OPENID, OPERATOR_GRANTORS, ORGANIZATIONS, PARALLEL_REFRESHES,
     POSIX_ATTRIBUTES, PROVISIONING, PURGES, REALM_ISSUERS, REQUESTED_CLAIMS, RESOURCE_GUARDS, RESOURCES,
-    RETENTION_DELAY, SAML, SIEM_EVENTS, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, STRICT_MFA, TOMBSTONES,
-    WEBHOOK_HEADERS, WORKLOADS,
+    RETENTION_DELAY, SAML, SIEM_EVENTS, SIGN_IN_DETAILS, SMS, STATUS_LISTS, STEP_UP, STRICT_MFA, THEMES,
+    TOMBSTONES, WEBHOOK_HEADERS, WORKLOADS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -111,6 +113,7 @@ use crate::openid::revocation;
 use crate::openid::secret::ClientSecret;
 use crate::openid::session::{ClientSession, SessionProof};
 use crate::openid::settings::OpenIdSettings;
+use crate::openid::theme::{Theme, ThemeName};
 use crate::organization::access::ClientSettings;
 use crate::organization::domains::Domain;
 use crate::organization::groups::OrganizationGroup;
@@ -151,50 +154,6 @@ use crate::{
     SubjectId, Timestamp, UserId,
 };
 use crate::{IdentityId, ProviderUid};
-
-/// Makes a constant for each table of accounts, and [`OF_ACCOUNTS`].
-///
-/// | column | |
-/// |---|---|
-/// | `since` | the feature level that introduced the table |
-/// | `restore` | a [`RestoreRule`] |
-/// | `times` | what a new cluster does with times in the future: `shift` them (see `has_times!`); `none` if the rows have no times; `dropped` if it deletes the rows; `chain` for audit records |
-/// | `check` | only if the type got new variants later: a function in [`checks`] |
-/// | `exempt` | only if writes need not wait for the holders of read leases: `always`, or a rule in [`exemptions`] |
-///
-/// Each table also needs an export rule, in `tests/golden/export_rules.rs`.
-macro_rules! tables {
-    ($(
-        $(#[doc = $doc:literal])* $(#[cfg($cfg:meta)])?
-        $name:ident: $value:ty = $tag:literal, since $since:ident, restore $restore:ident, times $times:ident
-        $(, check $check:ident)? $(, exempt $exempt:ident)?;
-    )*) => {
-        $($(#[doc = $doc])* $(#[cfg($cfg)])? pub(crate) const $name: Table<$value> = Table::new(TableTag::new($tag));)*
-
-        const _: () = tag::check_tags(&[$($(#[cfg($cfg)])? ($tag, $since)),*]);
-
-        /// All tables with rows of accounts.
-        pub(crate) const OF_ACCOUNTS: &[Kind] = &[$($(#[cfg($cfg)])? Kind {
-            #[cfg(test)]
-            name: stringify!($name),
-            tag: TableTag::new($tag),
-            since: $since,
-            restore: RestoreRule::$restore,
-            times: tables!(@times $times $name),
-            exemption: tables!(@exempt $($exempt)?),
-            decodes: tables!(@check $value $(, $check)?),
-        }),*];
-    };
-    (@times none $name:ident) => { Times::None };
-    (@times dropped $name:ident) => { Times::Dropped };
-    (@times shift $name:ident) => { Times::Shift(|rows, account, back| back.table(&$name, rows, account)) };
-    (@times chain $name:ident) => { Times::Shift(move_trails) };
-    (@exempt) => { Exemption::None };
-    (@exempt always) => { Exemption::Always };
-    (@exempt $rule:ident) => { Exemption::If(exemptions::$rule) };
-    (@check $value:ty) => { |value, _| from_bytes::<$value>(value).is_ok() };
-    (@check $value:ty, $check:ident) => { checks::$check };
-}
 
 tables! {
     ACCOUNT: Account = 0x01, since FIRST, restore FromBackup, times shift, check is_account;
@@ -787,6 +746,22 @@ tables! {
     SET_ASIDE_SESSIONS: crate::session::set_aside::Entries = 0x132, since ORGANIZATIONS, restore Never, times dropped, exempt opens_or_prunes;
     /// By organization: the numbers of the blocks with its audit records.
     ORGANIZATION_AUDIT: Vec<u64> = 0x133, since ORGANIZATIONS, restore KeepCurrent, times none, exempt always;
+    /// By name.
+    THEME: Theme = 0x134, since THEMES, restore FromBackup, times none;
+    /// By theme.
+    THEME_CSS: String = 0x135, since THEMES, restore FromBackup, times none;
+    /// By theme, NUL, and language.
+    THEME_TEXTS: std::collections::BTreeMap<String, String> = 0x136, since THEMES, restore FromBackup, times none;
+    /// By theme, NUL, file, NUL, and position.
+    THEME_FILE_PART: Vec<u8> = 0x137, since THEMES, restore FromBackup, times none;
+    /// The OIDC setting `theme`.
+    ACCOUNT_THEME: ThemeName = 0x138, since THEMES, restore FromBackup, times none;
+    /// By client ID.
+    CLIENT_THEME: ThemeName = 0x139, since THEMES, restore FromBackup, times none;
+    /// By client ID.
+    CLIENT_SIGN_IN_URL: Label = 0x13a, since THEMES, restore Merge, times none;
+    /// By the ID of a browser's session.
+    OWN_PAGE_SESSION: () = 0x13b, since THEMES, restore OnlyCurrent, times dropped, exempt opens_or_prunes;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;

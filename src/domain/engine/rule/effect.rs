@@ -95,6 +95,7 @@ pub enum Audited<'a> {
     ServiceAccount(ServiceId),
     SignUp,
     SmsGateway,
+    Theme(&'a crate::openid::theme::ThemeName),
     UserEndDate(UserId),
     Webhook(WebhookId),
 }

@@ -28,6 +28,7 @@ use crate::node::NodeCommand;
 use crate::offboarding::OffboardingCommand;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::ClientSetting;
+use crate::openid::theme::ThemeCommand;
 use crate::operator::OperatorCommand;
 use crate::organization::{self, OrganizationCommand};
 use crate::provisioning::ProvisioningCommand;
@@ -125,6 +126,9 @@ impl Action {
             Self::User(command) => command.frees_space(),
             Self::Directory(command) => command.frees_space(),
             Self::Organization(command) => command.frees_space(),
+            Self::Theme(command) => {
+                matches!(command, ThemeCommand::Delete { .. } | ThemeCommand::DeleteFile { .. })
+            }
             Self::Federation(command) => command.frees_space(),
             Self::Credential(command) => command.frees_space(),
             Self::Import(command) => command.frees_space(),

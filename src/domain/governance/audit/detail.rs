@@ -132,6 +132,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Network(name) => {
             network::find(rows, account, name)?.map(|row| Facts::of_network(&row.value))
         }
+        Audited::Theme(name) => {
+            openid::theme::find(rows, account, name)?.map(|row| Facts::of_theme(&row.value))
+        }
         Audited::AccessPolicy(name) => {
             access_policy::find(rows, account, name)?.map(|row| Facts::of_access_policy(&row.value))
         }
@@ -143,7 +146,8 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Settings => Some(Facts::of_settings(&settings::of(rows, account)?)),
         Audited::SignInSettings => Some(Facts::of_sign_in(rows, account, context.level)?),
         Audited::OpenIdSettings => {
-            Some(Facts::of_openid(&openid::settings::of(rows, account)?, context.level))
+            let facts = Facts::of_openid(&openid::settings::of(rows, account)?, context.level);
+            Some(facts.with_optional("theme", openid::theme::of_account(rows, account)?))
         }
         Audited::StatusLists => only("status_lists", status_list::is_enabled(rows, account)?),
         Audited::StrictDelegation => only("strict_delegation", delegation::is_strict(rows, account)?),
@@ -237,6 +241,7 @@ pub(super) fn method(context: &Context<'_>, action: &Action) -> &'static str {
         | Proof::MailCode { .. }
         | Proof::Ldap(_)
         | Proof::Link { .. }
+        | Proof::OwnPage { .. }
         | Proof::Provider(_) => "",
     }
 }

@@ -8,6 +8,7 @@ mod objects;
 mod provider;
 mod senders;
 mod settings;
+mod theme;
 mod value;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -13,6 +13,7 @@ use crate::mail::outbox::MailCommand;
 use crate::mail::text::TextKind;
 use crate::openid::OpenIdCommand;
 use crate::openid::client::ClientId;
+use crate::openid::theme::{ThemeCommand, ThemeName};
 use crate::provisioning::ProvisioningCommand;
 use crate::rows::{encode, tables};
 use crate::webhook::WebhookCommand;
@@ -37,6 +38,7 @@ pub enum Object {
     Provisioning(ClientId),
     Network(NetworkName),
     AccessPolicy(PolicyName),
+    Theme(ThemeName),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,6 +88,7 @@ impl Object {
             }
             Self::EmailTemplate(kind, language) => Action::Mail(MailCommand::ResetText { kind, language }),
             Self::Provisioning(client) => Action::Provisioning(ProvisioningCommand::Delete { client }),
+            Self::Theme(theme) => Action::Theme(ThemeCommand::Delete { theme }),
             Self::Network(name) => Action::AccessPolicy(AccessPolicyCommand::DeleteNetwork(name)),
             Self::AccessPolicy(name) => Action::AccessPolicy(AccessPolicyCommand::DeletePolicy(name)),
         }

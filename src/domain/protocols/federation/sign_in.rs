@@ -72,6 +72,7 @@ impl Proof {
             | Self::MailCode { .. }
             | Self::Ldap(_)
             | Self::Link { .. }
+            | Self::OwnPage { .. }
             | Self::Provider(_) => return self,
         };
         Self::Provider(Box::new(ProviderProof { assertion, step }))

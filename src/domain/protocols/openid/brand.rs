@@ -6,6 +6,7 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use super::theme::FileKind;
 use crate::rows::tables;
 use crate::{AccountId, Context, Label, Read, Rejection};
 
@@ -30,7 +31,7 @@ pub struct Logo(Vec<u8>);
 pub const MAX_LOGO_BYTES: usize = 192 * 1024;
 const MAX_INLINE_BYTES: usize = 8 * 1024;
 /// The restore of an account rejects rows of 128 KiB.
-const PART_BYTES: usize = 64 * 1024;
+pub(super) const PART_BYTES: usize = 64 * 1024;
 const DIGEST_PREFIX: &[u8] = b"sha256:";
 
 impl Logo {
@@ -88,15 +89,7 @@ impl Logo {
     }
 
     pub fn content_type(&self) -> Option<&'static str> {
-        if self.0.starts_with(b"\x89PNG\r\n\x1a\n") {
-            Some("image/png")
-        } else if self.0.starts_with(b"\xff\xd8\xff") {
-            Some("image/jpeg")
-        } else if self.0.starts_with(b"RIFF") && self.0.get(8..12) == Some(b"WEBP") {
-            Some("image/webp")
-        } else {
-            None
-        }
+        FileKind::of(&self.0).filter(|kind| *kind != FileKind::Woff2).map(FileKind::content_type)
     }
 }
 

@@ -189,6 +189,11 @@ pub fn level_of(settings: &[ClientSetting]) -> u32 {
     {
         return level::ORGANIZATIONS;
     }
+    if settings.iter().any(|setting| {
+        matches!(setting, ClientSetting::Option(ClientOption::Theme(_) | ClientOption::SignInUrl(_)))
+    }) {
+        return level::THEMES;
+    }
     if settings.iter().any(|setting| matches!(setting, ClientSetting::Option(ClientOption::IdRanges(_)))) {
         return level::POSIX_ATTRIBUTES;
     }

@@ -32,6 +32,7 @@ pub mod mapping;
 pub mod notice;
 pub mod optimistic;
 pub mod options;
+pub mod own_page;
 pub mod pattern;
 mod plain_http;
 pub mod prefix;
@@ -49,6 +50,7 @@ pub mod source_role;
 mod step_up;
 #[cfg(test)]
 mod tests;
+pub mod theme;
 
 use serde::{Deserialize, Serialize};
 

@@ -13,11 +13,13 @@ use super::keycloak::{self, ExtraSetting, KeycloakExtras, KeycloakFormat, Keyclo
 use super::launcher::{self, Launcher, LauncherSetting};
 use super::legacy_id;
 use super::mapping::{self, Mapping};
+use super::own_page;
 use super::prefix::{self, Prefixes};
 use super::profile::{self, SecurityProfile};
 use super::proxy::{self, Proxy, ProxyChanges};
 use super::redirect::RedirectUri;
 use super::resource;
+use super::theme::{self, ThemeName};
 use crate::authority::{Me, permission};
 use crate::compatibility::WITHHOLDS_SCOPES;
 use crate::ldap::posix::values::{self as posix, IdRanges};
@@ -64,6 +66,9 @@ pub struct Options {
     /// See [`keeps_no_accounts`].
     pub keeps_no_accounts: bool,
     pub organizations: ClientSettings,
+    pub theme: Option<ThemeName>,
+    /// See [`own_page`].
+    pub sign_in_url: Option<Label>,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -131,6 +136,8 @@ pub enum ClientOption {
     /// [`Mode::Off`] also ends the sign-up.
     Organizations(Mode),
     OrganizationSignUp(bool),
+    Theme(Option<ThemeName>),
+    SignInUrl(Option<Label>),
 }
 
 impl ClientOption {
@@ -200,6 +207,8 @@ impl Options {
             ClientOption::Organizations(Mode::Off) => self.organizations = ClientSettings::default(),
             ClientOption::Organizations(mode) => self.organizations.mode = mode,
             ClientOption::OrganizationSignUp(is_allowed) => self.organizations.allows_sign_up = is_allowed,
+            ClientOption::Theme(name) => self.theme = name,
+            ClientOption::SignInUrl(url) => self.sign_in_url = url,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
@@ -263,7 +272,13 @@ impl Options {
             || (self.api_access.is_some() && self.api_access != before.api_access)
             || (self.integration.allows_http && !before.integration.allows_http)
             || self.organizations.mode != before.organizations.mode
+            || self.has_new_sign_in_url(before)
             || (self.organizations.allows_sign_up && !before.organizations.allows_sign_up)
+    }
+
+    /// That page sees the passwords of all users.
+    fn has_new_sign_in_url(&self, before: &Self) -> bool {
+        self.sign_in_url.is_some() && self.sign_in_url != before.sign_in_url
     }
 
     fn shares_all_by_default(&self) -> bool {
@@ -274,8 +289,11 @@ impl Options {
         let opens_ports = self.keycloak_extras.allows_any_loopback_port
             && !before.keycloak_extras.allows_any_loopback_port
             && self.prefixes != Prefixes::default();
-        if opens_ports || self.prefixes.is_wider_than(&before.prefixes) {
+        if opens_ports || self.has_new_sign_in_url(before) || self.prefixes.is_wider_than(&before.prefixes) {
             me.need(permission::EVERYTHING)?;
+        }
+        if self.has_new_sign_in_url(before) {
+            crate::operator::must_outrank_all(me)?;
         }
         // Its secret reads the users and groups.
         if self.ldap.is_some() {
@@ -359,6 +377,7 @@ impl Options {
             return Err(Rejection::invalid("ldap.user_attributes", "requires `ldap.posix`"));
         }
         self.id_ranges.iter().try_for_each(IdRanges::check)?;
+        self.theme.iter().try_for_each(|name| theme::must_exist(rows, account, name))?;
         self.check_organizations()
     }
 
@@ -424,6 +443,8 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         revokes_on_lost_claims: claimed::tracks_all(rows, account, client),
         keeps_no_accounts: keeps_no_accounts(rows, account, client),
         organizations: organizations::of_client(rows, account, client)?,
+        theme: theme::of_client(rows, account, client)?,
+        sign_in_url: own_page::url_of(rows, account, client)?,
     })
 }
 
@@ -558,7 +579,7 @@ pub(super) fn named_roles(rows: &dyn Read, account: AccountId) -> Result<BTreeSe
     Ok(rules.into_iter().flat_map(|(_, row)| row.value.roles).chain(of_claims).collect())
 }
 
-fn clients_with<V: Serialize + serde::de::DeserializeOwned>(
+pub(super) fn clients_with<V: Serialize + serde::de::DeserializeOwned>(
     table: &crate::rows::Table<V>,
     rows: &dyn Read,
     account: AccountId,
@@ -631,6 +652,12 @@ fn edit(
 
 /// Checks and stores the options.
 pub(super) fn save(context: &mut Context<'_>, client: &ClientId, options: &Options) -> Result<(), Rejection> {
+    if options.sign_in_url.is_some() && client.is_self_made() {
+        return Err(Rejection::invalid(
+            "sign_in_url",
+            "is only for clients that an administrator has created",
+        ));
+    }
     options.check(context.rows, context.account)?;
     store(context, client, options)
 }
@@ -667,6 +694,8 @@ pub(super) fn store(
         revokes_on_lost_claims,
         keeps_no_accounts,
         organizations,
+        theme,
+        sign_in_url,
     } = options;
     WITHHOLDS_SCOPES.set(context, client.as_str().as_bytes(), *withholds_scopes)?;
     saml::store(context, client, saml.as_ref())?;
@@ -687,6 +716,8 @@ pub(super) fn store(
     tables::CLIENT_TRACKS_CLAIMS.set(rows, account, key, revokes_on_lost_claims.then_some(&()))?;
     tables::CLIENT_NO_ACCOUNTS.set(rows, account, key, keeps_no_accounts.then_some(&()))?;
     tables::CLIENT_ORGANIZATIONS.set(rows, account, key, unless_default(organizations))?;
+    tables::CLIENT_THEME.set(rows, account, key, theme.as_ref())?;
+    tables::CLIENT_SIGN_IN_URL.set(rows, account, key, sign_in_url.as_ref())?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::brand::{Brand, Logo, store_parts};
 use super::redirect;
+use super::theme::{self, ThemeName};
 use crate::rows::{self, tables};
 use crate::{AccountId, Context, Label, Read, Rejection, Reply, level};
 
@@ -45,6 +46,8 @@ pub enum OpenIdSetting {
     Language(Option<Label>),
     NeedsNonce(bool),
     RedirectSchemes(Vec<Label>),
+    /// It has a row of its own: see [`theme::of_account`].
+    Theme(Option<ThemeName>),
 }
 
 /// The most entries of each list.
@@ -88,6 +91,9 @@ pub fn brand(rows: &dyn Read, account: AccountId) -> Result<Option<(Brand, u64)>
 }
 
 pub(super) fn level_of(changes: &[OpenIdSetting]) -> u32 {
+    if changes.iter().any(|change| matches!(change, OpenIdSetting::Theme(_))) {
+        return level::THEMES;
+    }
     let has_large_logo = changes.iter().any(|change| {
         let OpenIdSetting::Brand(Some(brand)) = change else { return false };
         brand.logo.as_ref().is_some_and(Logo::needs_own_rows)
@@ -98,6 +104,8 @@ pub(super) fn level_of(changes: &[OpenIdSetting]) -> u32 {
 pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Result<Reply, Rejection> {
     let before = of(context.rows, context.account)?;
     let mut settings = before.clone();
+    let theme_before = theme::of_account(context.rows, context.account)?;
+    let mut new_theme = theme_before.clone();
     for change in changes {
         match change.clone() {
             OpenIdSetting::TakesRegistrations(does) => settings.takes_registrations = does,
@@ -105,6 +113,7 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Re
             OpenIdSetting::TakesAnyResource(does) => settings.takes_any_resource = does,
             OpenIdSetting::VouchesForEmails(does) => settings.vouches_for_emails = does,
             OpenIdSetting::Brand(brand) => settings.brand = brand,
+            OpenIdSetting::Theme(name) => new_theme = name,
             OpenIdSetting::Language(language) => settings.language = language,
             OpenIdSetting::NeedsNonce(does) => settings.needs_nonce = does,
             OpenIdSetting::RedirectSchemes(schemes) => settings.redirect_schemes = schemes,
@@ -130,9 +139,11 @@ pub(super) fn change(context: &mut Context<'_>, changes: &[OpenIdSetting]) -> Re
     }
 
     let image = settings.logo_mut().map_or_default(Logo::detach);
-    if settings == before {
+    if settings == before && new_theme == theme_before {
         return Ok(Reply::Changed(false));
     }
+    new_theme.iter().try_for_each(|name| theme::must_exist(context.rows, context.account, name))?;
+    tables::ACCOUNT_THEME.set(context.rows, context.account, &[], new_theme.as_ref())?;
     if context.level >= level::LARGE_LOGOS && settings.logo() != before.logo() {
         store_parts(context, &image)?;
     }

@@ -20,6 +20,7 @@ pub(super) fn objects() -> Vec<Object> {
         Object::Provisioning(ClientId::parse("shop").unwrap()),
         Object::Network(NetworkName::parse("office").unwrap()),
         Object::AccessPolicy(PolicyName::parse("mfa").unwrap()),
+        Object::Theme(super::themes::name()),
     ]
 }
 

@@ -107,6 +107,7 @@ pub(super) fn lines() -> String {
     super::access_requests::enum_lines(&mut text);
     super::access_reviews::enum_lines(&mut text);
     super::organizations::enum_lines(&mut text);
+    super::themes::enum_lines(&mut text);
     text
 }
 

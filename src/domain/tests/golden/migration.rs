@@ -116,6 +116,8 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::KeepsNoAccounts(true),
         ClientOption::Organizations(crate::organization::access::Mode::Required),
         ClientOption::OrganizationSignUp(true),
+        ClientOption::Theme(Some(super::themes::name())),
+        ClientOption::SignInUrl(Some(label())),
     ]
 }
 

@@ -65,6 +65,7 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::DomainTaken,
         Rejection::DomainNotVerified,
         Rejection::OrganizationLockOut("text".to_owned()),
+        Rejection::ThemeInUse("text".to_owned()),
     ]
 }
 
@@ -105,6 +106,8 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Organization,
         Noun::Member,
         Noun::Domain,
+        Noun::Theme,
+        Noun::File,
     ]
 }
 

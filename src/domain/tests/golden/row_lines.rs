@@ -336,6 +336,14 @@ pub(super) fn lines(text: &mut String) {
         TARGET_ORGANIZATIONS(b"key") = organizations::target();
         SET_ASIDE_SESSIONS(b"id") = vec![(sample::user(), sample::session())];
         ORGANIZATION_AUDIT(b"id") = vec![0, 300];
+        THEME(b"name") = super::themes::theme();
+        THEME_CSS(b"name") = "a{}".to_owned();
+        THEME_TEXTS(b"path") = super::themes::texts();
+        THEME_FILE_PART(b"path") = vec![1, 2];
+        ACCOUNT_THEME(&[]) = super::themes::name();
+        CLIENT_THEME(b"id") = super::themes::name();
+        CLIENT_SIGN_IN_URL(b"id") = sample::label();
+        OWN_PAGE_SESSION(b"id") = ();
         WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);

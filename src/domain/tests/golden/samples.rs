@@ -264,6 +264,7 @@ fn later_actions() -> Vec<Action> {
         Action::AccessRequest(super::access_requests::commands().remove(0)),
         Action::AccessReview(super::access_reviews::commands().remove(0)),
         Action::Organization(super::organizations::commands().remove(0)),
+        Action::Theme(super::themes::commands().remove(0)),
     ]
 }
 
@@ -475,6 +476,7 @@ pub(super) fn resources() -> Vec<Resource> {
         Resource::Registered(super::resources::record()),
         Resource::Network(super::access_policies::network().name),
         Resource::AccessPolicy(super::access_policies::policy().name),
+        Resource::Theme(super::themes::name()),
     ]
 }
 

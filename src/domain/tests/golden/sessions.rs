@@ -43,6 +43,11 @@ pub(super) fn proofs() -> Vec<Proof> {
         Proof::Provider(super::federation::proof()),
         Proof::Ldap(super::ldap_sources::proof()),
         Proof::Link { user: user(), revision: 300 },
+        Proof::OwnPage {
+            user: user(),
+            session: super::samples::session(),
+            client: super::openid::client_id(),
+        },
     ]
 }
 

@@ -18,6 +18,7 @@ mod leavers;
 mod model;
 mod moves;
 mod oracles;
+mod own_page;
 mod people;
 mod pipeline;
 pub(in crate::tests) mod recording;

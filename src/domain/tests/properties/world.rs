@@ -176,6 +176,7 @@ impl World {
                 | Proof::Provider(_)
                 | Proof::Ldap(_)
                 | Proof::Link { .. }
+                | Proof::OwnPage { .. }
                 | Proof::MailCode { .. } => {}
             }
         }

@@ -503,6 +503,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::DeniedByPolicy(_)
         | Rejection::StepUpByPolicy { .. }
         | Rejection::NetworkInUse(_)
+        | Rejection::ThemeInUse(_)
         | Rejection::AlreadyRequested
         | Rejection::AlreadyMember
         | Rejection::AlreadyDecided

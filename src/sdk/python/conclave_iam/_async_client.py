@@ -8128,6 +8128,30 @@ class AsyncClient(AsyncBaseClient):
         call = Call("PATCH", "/v1/accounts/{account}/settings", ConditionalOptions, options, json=body)
         return cast("types.Settings", await self._json(call))
 
+    async def complete_sign_in_request(
+        self,
+        handle: str,
+        body: types.SignInRequestCompletion | None = None,
+        **options: Unpack[ReadOptions],
+    ) -> types.CompletedSignInRequest:
+        """Completes the request of an own sign-in page.
+
+        Send the token of a sign-in that had this handle as `request`: any other gets 401. Then open
+        `continue_url` in the browser that began the request. It works once, for 60 seconds, and ends the token's
+        session.
+
+        `handle`: The parameter `request` in the URL of the own sign-in page.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/sign-in-requests/{handle}/complete",
+            ReadOptions,
+            options,
+            path_values={"handle": handle},
+            json=body,
+        )
+        return cast("types.CompletedSignInRequest", await self._json(call))
+
     async def get_passkey_sign_in_options(
         self,
         body: types.PasskeySignInRequest | None = None,
@@ -8148,6 +8172,23 @@ class AsyncClient(AsyncBaseClient):
             authenticated=False,
         )
         return cast("types.PasskeyOptions", await self._json(call))
+
+    async def get_sign_in_request(self, handle: str, **options: Unpack[ReadOptions]) -> types.SignInRequest:
+        """Shows the request that waits on an application's own sign-in page.
+
+        It requires no token. The status is 410 `link_expired` if the handle is used, or older than an hour.
+
+        `handle`: The parameter `request` in the URL of the own sign-in page.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/sign-in-requests/{handle}",
+            ReadOptions,
+            options,
+            path_values={"handle": handle},
+            authenticated=False,
+        )
+        return cast("types.SignInRequest", await self._json(call))
 
     async def request_sign_in_code(
         self,
@@ -8260,6 +8301,127 @@ class AsyncClient(AsyncBaseClient):
             authenticated=False,
         )
         return cast("types.Tokens", await self._json(call))
+
+    async def delete_theme(self, theme: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes a theme with its files.
+
+        The status is 409 `theme_in_use` while a client or the OIDC settings name it. Permission:
+        `iam:settings:write`.
+
+        `theme`: The theme's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/themes/{theme}",
+            ConditionalOptions,
+            options,
+            path_values={"theme": theme},
+        )
+        await self._send(call)
+
+    async def delete_theme_file(self, theme: str, file: str, **options: Unpack[WriteOptions]) -> None:
+        """Deletes a file that no field of its theme names.
+
+        Permission: `iam:settings:write`.
+
+        `theme`: The theme's name: 1 to 64 letters, digits and `_ - .`.
+
+        `file`: The file's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/themes/{theme}/files/{file}",
+            WriteOptions,
+            options,
+            path_values={"theme": theme, "file": file},
+        )
+        await self._send(call)
+
+    async def get_theme(self, theme: str, **options: Unpack[ReadOptions]) -> types.Theme:
+        """Shows a theme.
+
+        Permission: `iam:settings:read`.
+
+        `theme`: The theme's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/themes/{theme}", ReadOptions, options, path_values={"theme": theme})
+        return cast("types.Theme", await self._json(call))
+
+    async def get_theme_file(self, theme: str, file: str, **options: Unpack[ReadOptions]) -> types.ThemeFile:
+        """Shows a file of a theme, with its content.
+
+        Permission: `iam:settings:read`.
+
+        `theme`: The theme's name: 1 to 64 letters, digits and `_ - .`.
+
+        `file`: The file's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/themes/{theme}/files/{file}",
+            ReadOptions,
+            options,
+            path_values={"theme": theme, "file": file},
+        )
+        return cast("types.ThemeFile", await self._json(call))
+
+    async def list_themes(self, **options: Unpack[ReadOptions]) -> types.ThemePage:
+        """Lists the themes.
+
+        They are ordered by name. There are at most 20, in one page. Permission: `iam:settings:read`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/themes", ReadOptions, options)
+        return cast("types.ThemePage", await self._json(call))
+
+    async def set_theme(
+        self,
+        theme: str,
+        body: types.ThemeSettings,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.Theme:
+        """Creates a theme, or replaces all of it but its files.
+
+        Upload the files that it names first. To change `css`, `texts` or `font`, you must manage all roles and
+        groups, and have recent MFA. Permission: `iam:settings:write`.
+
+        `theme`: The theme's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/themes/{theme}",
+            ConditionalOptions,
+            options,
+            path_values={"theme": theme},
+            json=body,
+        )
+        return cast("types.Theme", await self._json(call))
+
+    async def upload_theme_file(
+        self,
+        theme: str,
+        file: str,
+        body: types.NewThemeFile,
+        **options: Unpack[WriteOptions],
+    ) -> types.ThemeFile:
+        """Adds an image or a font to a theme, or replaces it.
+
+        It creates the theme if necessary. In place of JSON, the body may be the file itself, as `curl -T` sends
+        it. A theme has at most 12 files, and an account 4 MiB. If the theme has `css`, or the file is its `font`,
+        this requires the same as a change of those. Permission: `iam:settings:write`.
+
+        `theme`: The theme's name: 1 to 64 letters, digits and `_ - .`.
+
+        `file`: The file's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/themes/{theme}/files/{file}",
+            WriteOptions,
+            options,
+            path_values={"theme": theme, "file": file},
+            json=body,
+        )
+        return cast("types.ThemeFile", await self._json(call))
 
     async def get_status_list(self, list: str, **options: Unpack[ReadOptions]) -> str:
         """Shows which access tokens are revoked, for offline validation.

@@ -1325,6 +1325,10 @@ class Client(TypedDict):
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    sign_in_url: NotRequired[str]
+    """Its own sign-in page."""
+    theme: NotRequired[str]
+    """The name of its theme."""
     withhold_scopes: NotRequired[bool]
     """Whether dynamic clients get none of its `scopes`, even if it is only an API."""
     access_token_seconds: NotRequired[int]
@@ -1604,10 +1608,16 @@ class ClientPatch(TypedDict):
     """The ID or name of the service account that the client acts as with client credentials."""
     shared_groups: NotRequired[SharedGroups | None]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    sign_in_url: NotRequired[str | None]
+    """Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
+    passwords, so setting it requires `*`.
+    """
     subject: NotRequired[SubjectClaim | None]
     """`id` (the default), or `legacy_id`: `sub` is the ID that an imported user had at the previous provider.
     Writing it requires the same as `claims`.
     """
+    theme: NotRequired[str | None]
+    """The name of the theme of its hosted pages and emails. Default: the account's."""
     token_format: NotRequired[TokenFormat | None]
     """`standard` (the default), or `keycloak`: tokens have `realm_access`, `resource_access` and other claims of
     Keycloak. Writing it requires the same as `claims`.
@@ -1824,6 +1834,13 @@ class Committed(TypedDict):
     """The revision at which the transaction was committed."""
 
 
+class CompletedSignInRequest(TypedDict):
+    """A completed sign-in request."""
+
+    continue_url: str
+    """Where the browser continues."""
+
+
 class ConfigChange(TypedDict):
     """A change of one object."""
 
@@ -1987,6 +2004,10 @@ class Credentials(TypedDict):
     """The user's password."""
     refresh: NotRequired[RefreshStyle]
     """The kind of refresh token: `rotating` (the default) or `fixed`."""
+    request: NotRequired[str | None]
+    """On an application's own sign-in page: the handle of its request. The session then lasts 10 minutes, and can
+    complete that request.
+    """
 
 
 class CustomerOrganization(TypedDict):
@@ -3959,10 +3980,16 @@ class NewClient(TypedDict):
     """The ID or name of the service account that the client acts as with client credentials."""
     shared_groups: NotRequired[SharedGroups | None]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    sign_in_url: NotRequired[str | None]
+    """Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
+    passwords, so setting it requires `*`.
+    """
     subject: NotRequired[SubjectClaim | None]
     """`id` (the default), or `legacy_id`: `sub` is the ID that an imported user had at the previous provider.
     Writing it requires the same as `claims`.
     """
+    theme: NotRequired[str | None]
+    """The name of the theme of its hosted pages and emails. Default: the account's."""
     token_format: NotRequired[TokenFormat | None]
     """`standard` (the default), or `keycloak`: tokens have `realm_access`, `resource_access` and other claims of
     Keycloak. Writing it requires the same as `claims`.
@@ -4033,6 +4060,10 @@ class NewClientWithSecret(TypedDict):
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    sign_in_url: NotRequired[str]
+    """Its own sign-in page."""
+    theme: NotRequired[str]
+    """The name of its theme."""
     withhold_scopes: NotRequired[bool]
     """Whether dynamic clients get none of its `scopes`, even if it is only an API."""
     access_token_seconds: NotRequired[int]
@@ -4695,6 +4726,13 @@ class NewTenantToken(TypedDict):
     """Its name in lists and in the audit log."""
 
 
+class NewThemeFile(TypedDict):
+    """A file to upload."""
+
+    content: str
+    """A PNG, JPEG, WebP or WOFF2 file of at most 192 KiB, in base64."""
+
+
 class NewUser(TypedDict):
     """A new user. Only the root user may assign roles that do not exist yet."""
 
@@ -4920,6 +4958,8 @@ class OpenIdSettings(TypedDict):
     """Dynamic client registration (RFC 7591): `off` (the default) or `open`."""
     resources: str
     """`registered` (the default): tokens are only for the `resources` of a client. `any`: for any `https` URL."""
+    theme: NotRequired[str]
+    """The theme of the hosted pages, for applications that have none of their own."""
 
 
 class OpenIdSettingsChanges(TypedDict):
@@ -4945,6 +4985,8 @@ class OpenIdSettingsChanges(TypedDict):
     """Dynamic client registration (RFC 7591): `off` (the default) or `open`."""
     resources: NotRequired[ResourcesRequest]
     """`registered` (the default): tokens are only for the `resources` of a client. `any`: for any `https` URL."""
+    theme: NotRequired[str | None]
+    """The name of the account's theme. `null` removes it."""
 
 
 class OpenedAccount(TypedDict):
@@ -5968,6 +6010,10 @@ class Registration(TypedDict):
     """The username: 1 to 128 ASCII letters, digits and `_ - . @ + : |`, unique in the account, ignoring case."""
     password: str
     """The user's password, which must satisfy the password policy."""
+    request: NotRequired[str | None]
+    """On an application's own sign-in page: the handle of its request. Emails then have the application's theme, and
+    lead back to it.
+    """
 
 
 class RegistrationRule(TypedDict):
@@ -6865,6 +6911,54 @@ class SignInObstacle(TypedDict):
     """When a lockout ends (RFC 3339)."""
 
 
+class SignInRequest(TypedDict):
+    """An authorization request that waits for a sign-in."""
+
+    application: SignInRequestApplication
+    """The application that waits."""
+    hosted_url: str
+    """The hosted sign-in page for this request: for passkeys, SSO, expired passwords and the setup of MFA."""
+    language: str
+    """The language that the hosted pages would use, such as `pt-BR`."""
+    login_hint: NotRequired[str]
+    """The login that the application suggests. Anybody can choose it, so show it only as text."""
+    providers: list[SignInRequestProvider]
+    """The identity providers that have a button on the hosted page."""
+    registration_url: NotRequired[str]
+    """The hosted page for a registration, if that is open."""
+    reset_url: str
+    """The hosted page for a forgotten password."""
+    sign_up: bool
+    """Whether the application has asked for a registration with `prompt=create`, and that is open."""
+
+
+class SignInRequestApplication(TypedDict):
+    """The application of a sign-in request."""
+
+    id: str
+    """Its client ID."""
+    name: str
+    """Its name."""
+
+
+class SignInRequestCompletion(TypedDict):
+    """How to complete a sign-in request."""
+
+    keep_signed_in: NotRequired[bool | None]
+    """Whether the browser stays signed in after it is closed, if the account allows that. Default: `false`."""
+
+
+class SignInRequestProvider(TypedDict):
+    """An identity provider for a sign-in request."""
+
+    id: str
+    """Its ID."""
+    name: str
+    """Its name."""
+    url: str
+    """The link that continues the request there."""
+
+
 class SignUp(TypedDict):
     """What anonymous callers may create."""
 
@@ -7289,6 +7383,97 @@ class TestedWebhook(TypedDict):
     """The status and the beginning of the body, or why there was no response."""
     delivered: bool
     """Whether the receiver responded with a 2xx status."""
+
+
+class Theme(TypedDict):
+    """The look and the words of the hosted pages."""
+
+    background: NotRequired[str]
+    """The name of its background image."""
+    background_color: NotRequired[str]
+    """The color around the form."""
+    brand: NotRequired[ThemeBrand]
+    """The name, the color and the images."""
+    color_scheme: NotRequired[str]
+    """`auto`, `light` or `dark`."""
+    css: NotRequired[str]
+    """Its style sheet."""
+    files: list[ThemeFile]
+    """Its files, ordered by name."""
+    font: NotRequired[str]
+    """The name of its font file."""
+    layout: NotRequired[str]
+    """`centered`, `split` or `left`."""
+    name: str
+    """Its name, which cannot be changed."""
+    radius: NotRequired[int]
+    """The radius of corners, in pixels."""
+    texts: NotRequired[dict[str, dict[str, str]]]
+    """Its texts, by language and then by name."""
+    warnings: list[str]
+    """What will not look as it was meant, such as URLs in `css` that pages cannot fetch."""
+
+
+class ThemeBrand(TypedDict):
+    """The brand of a theme."""
+
+    color: NotRequired[str | None]
+    """The accent color, like `#1f5f4a`. It is darkened or lightened where contrast requires it."""
+    favicon: NotRequired[str | None]
+    """The same for the icon of the browser's tab."""
+    logo: NotRequired[str | None]
+    """The name of an image among the theme's files."""
+    name: NotRequired[str | None]
+    """The display name."""
+
+
+class ThemeFile(TypedDict):
+    """An image or a font of a theme."""
+
+    content: NotRequired[str]
+    """Its content in base64, only when one file is read."""
+    content_type: str
+    """`image/png`, `image/jpeg`, `image/webp` or `font/woff2`."""
+    name: str
+    """Its name, by which fields and `css` refer to it."""
+    sha256: str
+    """The SHA-256 hash of its content, in hexadecimal."""
+    size: int
+    """Its size in bytes."""
+
+
+class ThemePage(TypedDict):
+    """A page of a list."""
+
+    items: list[Theme]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class ThemeSettings(TypedDict):
+    """The settings of a theme. An unset field falls back to the account's theme, and then to its brand."""
+
+    background: NotRequired[str | None]
+    """The name of an image among its files."""
+    background_color: NotRequired[str | None]
+    """The color around the form, like `#f3ede2`."""
+    brand: NotRequired[ThemeBrand | None]
+    """The name, the color and the images, which emails get too."""
+    color_scheme: NotRequired[str | None]
+    """`auto` (the default) follows the user's device; `light` and `dark` do not."""
+    css: NotRequired[str | None]
+    """A style sheet of at most 64 KiB. It can fetch only the theme's files, as in `url(hills.webp)`."""
+    font: NotRequired[str | None]
+    """The name of a WOFF2 font among its files. A variable font also has the bolder weights."""
+    layout: NotRequired[str | None]
+    """`centered` (the default), `split` with the background beside the form, or `left` with the form on a card above
+    it.
+    """
+    radius: NotRequired[int | None]
+    """The radius of the corners of buttons and fields, in pixels. Default: 8."""
+    texts: NotRequired[dict[str, dict[str, str]] | None]
+    """Headings, labels and hints as plain text: by language, then by the name of the text."""
 
 
 class Token(TypedDict):

@@ -102,13 +102,14 @@ impl Kind for OpenId {
     }
 
     fn read(&self, scope: Scope<'_>) -> Result<Vec<Entry>, Problem> {
-        let shown = into_fields(openid_json(openid_settings::with_logo(scope.rows, scope.account)?));
+        let theme = crate::domain::openid::theme::of_account(scope.rows, scope.account)?;
+        let shown = into_fields(openid_json(openid_settings::with_logo(scope.rows, scope.account)?, theme));
         // `mcp` is short for three other settings.
         Ok(vec![Entry::new(
             "",
             None,
             without(shown, &["mcp"]).into(),
-            &openid_json(OpenIdSettings::default()),
+            &openid_json(OpenIdSettings::default(), None),
         )])
     }
 
@@ -117,7 +118,7 @@ impl Kind for OpenId {
             let changes = openid_changes(&Value::from(fields))?;
             Ok::<_, Problem>(vec![Action::OpenId(OpenIdCommand::ChangeSettings(changes))])
         };
-        let (mut listed, defaults) = (item.fields.clone(), openid_json(OpenIdSettings::default()));
+        let (mut listed, defaults) = (item.fields.clone(), openid_json(OpenIdSettings::default(), None));
         for (name, value) in listed.iter_mut().filter(|(_, value)| value.is_null()) {
             value.clone_from(member(&defaults, name));
         }

@@ -165,6 +165,8 @@ fn of_options(options: &Options) -> Facts {
         revokes_on_lost_claims,
         keeps_no_accounts,
         organizations,
+        theme,
+        sign_in_url,
     } = options;
     let no_rule = Access { everyone: true, ..Access::default() };
     let shared_groups = match shared_groups {
@@ -199,6 +201,8 @@ fn of_options(options: &Options) -> Facts {
         .with_flag("keeps_no_accounts", *keeps_no_accounts)
         .with_optional("organizations", (organizations.mode != Mode::Off).then(|| organizations.mode.name()))
         .with_flag("organization_sign_up", organizations.allows_sign_up)
+        .with_optional("theme", theme.as_ref())
+        .with_value("sign_in_url", sign_in_url.as_ref().map(Value::public_url))
         .with_optional("profile", profile.map(SecurityProfile::name))
         .with_value("contact_url", contact_url.as_ref().map(Value::public_url))
         .with_optional("recipe", recipe.as_ref())

@@ -7,6 +7,7 @@ use crate::alert::{self, AlertSettings};
 use crate::lockout::Lockout;
 use crate::openid::brand::Brand;
 use crate::openid::settings::OpenIdSettings;
+use crate::openid::theme::write_color;
 use crate::policy::{CharacterClasses, PasswordPolicy};
 use crate::self_service::{self, SelfService};
 use crate::session::limits::{self, SessionLimits};
@@ -130,7 +131,6 @@ impl Facts {
 
 fn of_brand(brand: &Brand, level: u32) -> Facts {
     let Brand { name, logo, color, help, privacy, terms } = brand;
-    let write_color = |[red, green, blue]: [u8; 3]| format!("#{red:02x}{green:02x}{blue:02x}");
     let facts = Facts::default()
         .with("name", name)
         .with_value("help", Some(Value::public_url(listed(help))))

@@ -66,6 +66,7 @@ pub(crate) fn detail(context: &Context<'_>, action: &Action) -> Result<Option<St
         | Proof::Passkey { .. }
         | Proof::MailCode { .. }
         | Proof::Link { .. }
+        | Proof::OwnPage { .. }
         | Proof::Provider(_) => return Ok(None),
     };
     Ok(provider_of(context.rows, context.account, user)?.map(|at| detail_for(&at.id, second)))

@@ -51,6 +51,9 @@ pub(super) fn create_app(app: App) -> Action {
         ClientSetting::Name(label(app.id().as_str())),
         ClientSetting::Option(access(false)),
         ClientSetting::Option(own),
+        ClientSetting::Option(ClientOption::SignInUrl(
+            (app == App::Portal).then(|| label("https://portal.test/sign-in")),
+        )),
     ];
     let new = NewClient { id: app.id(), client_type: ClientType::Confidential, settings, secret: None };
     Action::OpenId(OpenIdCommand::CreateClient(new))

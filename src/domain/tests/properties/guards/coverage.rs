@@ -13,7 +13,7 @@ use crate::Action;
 use crate::tests::golden::all_actions;
 
 /// The commands that no history has, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 15] = [
+const REASONS: [(&str, &[&str]); 16] = [
     (
         "It needs customers with domains, providers and SCIM clients. `organizations` has its histories.",
         &["Organization"],
@@ -30,6 +30,7 @@ const REASONS: [(&str, &[&str]); 15] = [
         "It lets old records go, which no guard reads. The tests of requests have its histories.",
         &["Trail ConfirmRetention"],
     ),
+    ("It changes how pages look, which no guard reads.", &["Theme"]),
     ("It changes one setting of a directory. `posix_attributes` tests it.", &["Directory AllowPosix"]),
     (
         "It stores a report about an LDAP server, or a turn at it. No guard reads those.",
@@ -102,7 +103,10 @@ const REASONS: [(&str, &[&str]); 15] = [
 ];
 
 /// Without these, a property could pass because its oracle never has anything to judge.
-const SITUATIONS: [&str; 29] = [
+const SITUATIONS: [&str; 32] = [
+    "own page: completed",
+    "own page: completed with MFA",
+    "own page: rejected after a revocation",
     "Rejected: session",
     "Rejected: cookie",
     "Rejected: link",

@@ -91,6 +91,10 @@ pub(super) enum Way {
     Reset,
     Passkey,
     Ldap,
+    /// The password on the portal's own sign-in page. If the person waits, a later move continues from there.
+    OwnPage {
+        waits: bool,
+    },
     /// Only the owner's account at the provider can have the claim of administrators.
     Provider {
         idp: Idp,
@@ -499,6 +503,8 @@ fn way() -> BoxedStrategy<Way> {
         Way::Reset,
         Way::Passkey,
         Way::Ldap,
+        Way::OwnPage { waits: true },
+        Way::OwnPage { waits: false },
     ]);
     prop_oneof![3 => local, 2 => provider].boxed()
 }

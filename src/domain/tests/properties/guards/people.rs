@@ -122,7 +122,7 @@ impl Company {
         let (rows, user) = (&self.world.rows, self.seats[seat].user);
         let mut secrets = self.held_by(person, user).map(|held| &held.secret);
         match way {
-            Way::Password | Way::Link | Way::Reset => {
+            Way::Password | Way::Link | Way::Reset | Way::OwnPage { .. } => {
                 let stored = user::find_password(rows, acme(), user).unwrap()?;
                 let (known, revision) = (Secret::Password(stored.value.hash), stored.revision);
                 let proof = if way == Way::Link {
@@ -163,6 +163,25 @@ impl Company {
     }
 
     pub(super) fn sign_in(&mut self, seat: usize, person: Person, way: Way) -> Option<SessionId> {
+        match way {
+            Way::OwnPage { waits } => self.use_own_page(seat, person, waits),
+            Way::Password
+            | Way::Link
+            | Way::EmailCode
+            | Way::Reset
+            | Way::Passkey
+            | Way::Ldap
+            | Way::Provider { .. } => self.open_session(seat, person, way, open_browser),
+        }
+    }
+
+    pub(super) fn open_session(
+        &mut self,
+        seat: usize,
+        person: Person,
+        way: Way,
+        open: fn(SessionId, Proof) -> Action,
+    ) -> Option<SessionId> {
         let (user, id) = (self.seats[seat].user, SessionId::new(self.draw_id()));
         if way == Way::EmailCode {
             self.fetch_link(seat, person, Purpose::SignIn)?;
@@ -175,12 +194,16 @@ impl Company {
         let mut mfa = match way {
             Way::Passkey => Mfa::Own(self.world.at),
             Way::Provider { idp, has_mfa: true, .. } => Mfa::Provider(idp, self.world.at),
-            Way::Password | Way::Link | Way::EmailCode | Way::Reset | Way::Ldap | Way::Provider { .. } => {
-                Mfa::None
-            }
+            Way::Password
+            | Way::Link
+            | Way::EmailCode
+            | Way::Reset
+            | Way::Ldap
+            | Way::OwnPage { .. }
+            | Way::Provider { .. } => Mfa::None,
         };
         // A provider creates no second user, because the ID is taken. It may find another one.
-        let mut reply = self.run(&Actor::Anonymous, open_browser(id, proof.clone())).ok()?;
+        let mut reply = self.run(&Actor::Anonymous, open(id, proof.clone())).ok()?;
         if let Reply::FactorNeeded { user: asked, epoch } = reply
             && asked == user
         {
@@ -188,7 +211,7 @@ impl Company {
             if let Proof::Provider(first) = proof {
                 second = second.after_provider(first.assertion);
             }
-            reply = self.run(&Actor::Anonymous, open_browser(id, second)).ok()?;
+            reply = self.run(&Actor::Anonymous, open(id, second)).ok()?;
             mfa = second_mfa;
         }
 
@@ -203,7 +226,7 @@ impl Company {
     fn second_proof(&mut self, seat: usize, person: Person, way: Way, epoch: u64) -> (Proof, Mfa) {
         let (user, proven_at) = (self.seats[seat].user, self.world.at);
         let first = match way {
-            Way::Password | Way::Link | Way::Reset | Way::Passkey => First::Password,
+            Way::Password | Way::Link | Way::Reset | Way::Passkey | Way::OwnPage { .. } => First::Password,
             Way::EmailCode => First::MailCode,
             Way::Ldap => First::Ldap,
             Way::Provider { .. } => First::Provider,

@@ -3595,6 +3595,16 @@ export abstract class Operations {
   }
 
   /**
+   * Completes the request of an own sign-in page
+   *
+   * Send the token of a sign-in that had this handle as `request`: any other gets 401. Then open `continue_url` in
+   * the browser that began the request. It works once, for 60 seconds, and ends the token's session.
+   */
+  completeSignInRequest(handle: string, body?: t.SignInRequestCompletion, options?: c.ReadOptions): c.Call<t.CompletedSignInRequest> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/sign-in-requests/${handle}/complete`, json: body, response: "json" }, options);
+  }
+
+  /**
    * Begins a sign-in with a passkey
    *
    * Browsers use passkeys only at the cluster's URL, so this is for web applications served there. Other
@@ -3603,6 +3613,15 @@ export abstract class Operations {
    */
   getPasskeySignInOptions(body?: t.PasskeySignInRequest, options?: c.CallOptions): c.Call<t.PasskeyOptions> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/sign-in/passkey/options`, json: body, response: "json", anonymous: true }, options);
+  }
+
+  /**
+   * Shows the request that waits on an application's own sign-in page
+   *
+   * It requires no token. The status is 410 `link_expired` if the handle is used, or older than an hour.
+   */
+  getSignInRequest(handle: string, options?: c.ReadOptions): c.Call<t.SignInRequest> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/sign-in-requests/${handle}`, response: "json", anonymous: true }, options);
   }
 
   /**
@@ -3682,6 +3701,73 @@ export abstract class Operations {
    */
   signInWithPasskey(body: t.PasskeySignIn, options?: c.WriteOptions): c.Call<t.Tokens> {
     return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/sign-in/passkey`, json: body, response: "json", anonymous: true, keyed: true }, options);
+  }
+
+  /**
+   * Deletes a theme with its files
+   *
+   * The status is 409 `theme_in_use` while a client or the OIDC settings name it. Permission:
+   * `iam:settings:write`.
+   */
+  deleteTheme(theme: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/themes/${theme}`, keyed: true }, options);
+  }
+
+  /**
+   * Deletes a file that no field of its theme names
+   *
+   * Permission: `iam:settings:write`.
+   */
+  deleteThemeFile(theme: string, file: string, options?: c.WriteOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/themes/${theme}/files/${file}`, keyed: true }, options);
+  }
+
+  /**
+   * Shows a theme
+   *
+   * Permission: `iam:settings:read`.
+   */
+  getTheme(theme: string, options?: c.ReadOptions): c.Call<t.Theme> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/themes/${theme}`, response: "json" }, options);
+  }
+
+  /**
+   * Shows a file of a theme, with its content
+   *
+   * Permission: `iam:settings:read`.
+   */
+  getThemeFile(theme: string, file: string, options?: c.ReadOptions): c.Call<t.ThemeFile> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/themes/${theme}/files/${file}`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the themes
+   *
+   * They are ordered by name. There are at most 20, in one page. Permission: `iam:settings:read`.
+   */
+  listThemes(options?: c.ReadOptions): c.Call<t.ThemePage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/themes`, response: "json" }, options);
+  }
+
+  /**
+   * Creates a theme, or replaces all of it but its files
+   *
+   * Upload the files that it names first. To change `css`, `texts` or `font`, you must manage all roles and
+   * groups, and have recent MFA. Permission: `iam:settings:write`.
+   */
+  setTheme(theme: string, body: t.ThemeSettings, options?: c.ConditionalOptions): c.Call<t.Theme> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/themes/${theme}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Adds an image or a font to a theme, or replaces it
+   *
+   * It creates the theme if necessary. In place of JSON, the body may be the file itself, as `curl -T` sends it. A
+   * theme has at most 12 files, and an account 4 MiB. If the theme has `css`, or the file is its `font`, this
+   * requires the same as a change of those. Permission: `iam:settings:write`.
+   */
+  uploadThemeFile(theme: string, file: string, body: t.NewThemeFile, options?: c.WriteOptions): c.Call<t.ThemeFile> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/themes/${theme}/files/${file}`, json: body, response: "json", keyed: true }, options);
   }
 
   /**

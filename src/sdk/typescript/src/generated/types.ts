@@ -1273,6 +1273,10 @@ export interface Client {
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups;
+  /** Its own sign-in page. */
+  sign_in_url?: string;
+  /** The name of its theme. */
+  theme?: string;
   /** Whether dynamic clients get none of its `scopes`, even if it is only an API. */
   withhold_scopes?: boolean;
   /**
@@ -1569,10 +1573,17 @@ export interface ClientPatch {
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups | null;
   /**
+   * Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
+   * passwords, so setting it requires `*`.
+   */
+  sign_in_url?: string | null;
+  /**
    * `id` (the default), or `legacy_id`: `sub` is the ID that an imported user had at the previous provider.
    * Writing it requires the same as `claims`.
    */
   subject?: SubjectClaim | null;
+  /** The name of the theme of its hosted pages and emails. Default: the account's. */
+  theme?: string | null;
   /**
    * `standard` (the default), or `keycloak`: tokens have `realm_access`, `resource_access` and other claims of
    * Keycloak. Writing it requires the same as `claims`.
@@ -1794,6 +1805,12 @@ export interface Committed {
   revision: number;
 }
 
+/** A completed sign-in request. */
+export interface CompletedSignInRequest {
+  /** Where the browser continues. */
+  continue_url: string;
+}
+
 /** What happens to an object. */
 export type ConfigAction = "create" | "update" | "delete";
 
@@ -1957,6 +1974,11 @@ export interface Credentials {
   password: string;
   /** The kind of refresh token: `rotating` (the default) or `fixed`. */
   refresh?: RefreshStyle;
+  /**
+   * On an application's own sign-in page: the handle of its request. The session then lasts 10 minutes, and can
+   * complete that request.
+   */
+  request?: string | null;
 }
 
 /** A customer of your product. */
@@ -3914,10 +3936,17 @@ export interface NewClient {
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups | null;
   /**
+   * Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
+   * passwords, so setting it requires `*`.
+   */
+  sign_in_url?: string | null;
+  /**
    * `id` (the default), or `legacy_id`: `sub` is the ID that an imported user had at the previous provider.
    * Writing it requires the same as `claims`.
    */
   subject?: SubjectClaim | null;
+  /** The name of the theme of its hosted pages and emails. Default: the account's. */
+  theme?: string | null;
   /**
    * `standard` (the default), or `keycloak`: tokens have `realm_access`, `resource_access` and other claims of
    * Keycloak. Writing it requires the same as `claims`.
@@ -3990,6 +4019,10 @@ export interface NewClientWithSecret {
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups;
+  /** Its own sign-in page. */
+  sign_in_url?: string;
+  /** The name of its theme. */
+  theme?: string;
   /** Whether dynamic clients get none of its `scopes`, even if it is only an API. */
   withhold_scopes?: boolean;
   /**
@@ -4666,6 +4699,12 @@ export interface NewTenantToken {
   name: string;
 }
 
+/** A file to upload. */
+export interface NewThemeFile {
+  /** A PNG, JPEG, WebP or WOFF2 file of at most 192 KiB, in base64. */
+  content: string;
+}
+
 /** A new user. Only the root user may assign roles that do not exist yet. */
 export interface NewUser {
   /** The user's attributes: a JSON object of at most 8 KiB. Setting them requires `iam:roles:assign`. */
@@ -4901,6 +4940,8 @@ export interface OpenIdSettings {
   registration: string;
   /** `registered` (the default): tokens are only for the `resources` of a client. `any`: for any `https` URL. */
   resources: string;
+  /** The theme of the hosted pages, for applications that have none of their own. */
+  theme?: string;
 }
 
 export interface OpenIdSettingsChanges {
@@ -4928,6 +4969,8 @@ export interface OpenIdSettingsChanges {
   registration?: RegistrationRequest;
   /** `registered` (the default): tokens are only for the `resources` of a client. `any`: for any `https` URL. */
   resources?: ResourcesRequest;
+  /** The name of the account's theme. `null` removes it. */
+  theme?: string | null;
 }
 
 export interface OpenedAccount {
@@ -5917,6 +5960,11 @@ export interface Registration {
   name?: string | null;
   /** The user's password, which must satisfy the password policy. */
   password: string;
+  /**
+   * On an application's own sign-in page: the handle of its request. Emails then have the application's theme, and
+   * lead back to it.
+   */
+  request?: string | null;
 }
 
 export type RegistrationRequest = "off" | "open";
@@ -6831,6 +6879,50 @@ export interface SignInObstacle {
   until?: string;
 }
 
+/** An authorization request that waits for a sign-in. */
+export interface SignInRequest {
+  /** The application that waits. */
+  application: SignInRequestApplication;
+  /** The hosted sign-in page for this request: for passkeys, SSO, expired passwords and the setup of MFA. */
+  hosted_url: string;
+  /** The language that the hosted pages would use, such as `pt-BR`. */
+  language: string;
+  /** The login that the application suggests. Anybody can choose it, so show it only as text. */
+  login_hint?: string;
+  /** The identity providers that have a button on the hosted page. */
+  providers: SignInRequestProvider[];
+  /** The hosted page for a registration, if that is open. */
+  registration_url?: string;
+  /** The hosted page for a forgotten password. */
+  reset_url: string;
+  /** Whether the application has asked for a registration with `prompt=create`, and that is open. */
+  sign_up: boolean;
+}
+
+/** The application of a sign-in request. */
+export interface SignInRequestApplication {
+  /** Its client ID. */
+  id: string;
+  /** Its name. */
+  name: string;
+}
+
+/** How to complete a sign-in request. */
+export interface SignInRequestCompletion {
+  /** Whether the browser stays signed in after it is closed, if the account allows that. Default: `false`. */
+  keep_signed_in?: boolean | null;
+}
+
+/** An identity provider for a sign-in request. */
+export interface SignInRequestProvider {
+  /** Its ID. */
+  id: string;
+  /** Its name. */
+  name: string;
+  /** The link that continues the request there. */
+  url: string;
+}
+
 /** What anonymous callers may create. */
 export interface SignUp {
   /** Accounts with a root user, through `/v1` and `/iam/v1`. */
@@ -7227,6 +7319,93 @@ export interface TestedWebhook {
   answer: string;
   /** Whether the receiver responded with a 2xx status. */
   delivered: boolean;
+}
+
+/** The look and the words of the hosted pages. */
+export interface Theme {
+  /** The name of its background image. */
+  background?: string;
+  /** The color around the form. */
+  background_color?: string;
+  /** The name, the color and the images. */
+  brand?: ThemeBrand;
+  /** `auto`, `light` or `dark`. */
+  color_scheme?: string;
+  /** Its style sheet. */
+  css?: string;
+  /** Its files, ordered by name. */
+  files: ThemeFile[];
+  /** The name of its font file. */
+  font?: string;
+  /** `centered`, `split` or `left`. */
+  layout?: string;
+  /** Its name, which cannot be changed. */
+  name: string;
+  /** The radius of corners, in pixels. */
+  radius?: number;
+  /** Its texts, by language and then by name. */
+  texts?: { [key: string]: { [key: string]: string } };
+  /** What will not look as it was meant, such as URLs in `css` that pages cannot fetch. */
+  warnings: string[];
+}
+
+/** The brand of a theme. */
+export interface ThemeBrand {
+  /** The accent color, like `#1f5f4a`. It is darkened or lightened where contrast requires it. */
+  color?: string | null;
+  /** The same for the icon of the browser's tab. */
+  favicon?: string | null;
+  /** The name of an image among the theme's files. */
+  logo?: string | null;
+  /** The display name. */
+  name?: string | null;
+}
+
+/** An image or a font of a theme. */
+export interface ThemeFile {
+  /** Its content in base64, only when one file is read. */
+  content?: string;
+  /** `image/png`, `image/jpeg`, `image/webp` or `font/woff2`. */
+  content_type: string;
+  /** Its name, by which fields and `css` refer to it. */
+  name: string;
+  /** The SHA-256 hash of its content, in hexadecimal. */
+  sha256: string;
+  /** Its size in bytes. */
+  size: number;
+}
+
+/** A page of a list. */
+export interface ThemePage {
+  /** The items on this page. */
+  items: Theme[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** The settings of a theme. An unset field falls back to the account's theme, and then to its brand. */
+export interface ThemeSettings {
+  /** The name of an image among its files. */
+  background?: string | null;
+  /** The color around the form, like `#f3ede2`. */
+  background_color?: string | null;
+  /** The name, the color and the images, which emails get too. */
+  brand?: ThemeBrand | null;
+  /** `auto` (the default) follows the user's device; `light` and `dark` do not. */
+  color_scheme?: string | null;
+  /** A style sheet of at most 64 KiB. It can fetch only the theme's files, as in `url(hills.webp)`. */
+  css?: string | null;
+  /** The name of a WOFF2 font among its files. A variable font also has the bolder weights. */
+  font?: string | null;
+  /**
+   * `centered` (the default), `split` with the background beside the form, or `left` with the form on a card above
+   * it.
+   */
+  layout?: string | null;
+  /** The radius of the corners of buttons and fields, in pixels. Default: 8. */
+  radius?: number | null;
+  /** Headings, labels and hints as plain text: by language, then by the name of the text. */
+  texts?: { [key: string]: { [key: string]: string } } | null;
 }
 
 /** A token, and what OAuth libraries send with it (RFC 7662 section 2.1, RFC 7009 section 2.1). */

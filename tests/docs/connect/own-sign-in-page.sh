@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+prepare() { sign_in_cli; }
