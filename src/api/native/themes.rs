@@ -219,12 +219,13 @@ async fn set(
     _: Json<'_, ThemeSettings>,
 ) -> Result<NewOrExisting<Created<ThemeView>, Tagged<ThemeView>>, Problem> {
     // A response can be sent back, with the members that only it has.
-    let mut sent: serde_json::Map<String, serde_json::Value> = call.json()?;
+    let serde_json::Value::Object(mut sent) = call.json()? else {
+        return Err(Problem::bad_request("invalid_request", "The body must be a JSON object."));
+    };
     let name_in_body = sent.remove("name");
     sent.retain(|member, _| member != "files" && member != "warnings");
     super::networks::check_same_name(name_in_body.as_ref().and_then(|name| name.as_str()), name)?;
-    let settings: ThemeSettings =
-        crate::http::json::from_members(&sent)?;
+    let settings: ThemeSettings = crate::http::json::from_members(&sent)?;
     let name = ThemeName::parse(name)?;
 
     let action =

@@ -35,7 +35,9 @@ pub(super) async fn ask_for_own_page(asker: &mut Asker<'_>) {
 
     let query =
         format!("client_id=own&redirect_uri={CALLBACK}&response_type=code&scope=openid&login_hint=shopper");
-    let redirect = Client::new(vec![asker.node.node.http_address()]).get(0, format!("/oidc/{}/authorize?{query}", asker.account)).await;
+    let redirect = Client::new(vec![asker.node.node.http_address()])
+        .get(0, format!("/oidc/{}/authorize?{query}", asker.account))
+        .await;
     let handle = redirect.header("location").unwrap().split_once("?request=").unwrap().1;
     asker.ask(&at("GET ../sign-in-requests/{handle}"), &[("handle", handle)], None, 200).await;
     asker.ask(&at("GET ../sign-in-requests/{handle}"), &[("handle", "old")], None, 410).await;

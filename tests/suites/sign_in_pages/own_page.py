@@ -28,7 +28,7 @@ def check(rig: Rig, browser: Browser) -> None:
     page.goto(rig.url)
     page.get_by_role("button", name="Sign in").click()
     sign_in(page, page_url, rig.user, add_authenticator(rig, rig.user))
-    expect(f"{rig.user}@example.com" in str(read_home(page)), page.content())
+    expect(rig.user_id in str(read_home(page)), page.content())
 
     # The same browser needs no second sign-in.
     page.goto(saml_url)

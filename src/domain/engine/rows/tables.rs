@@ -3,10 +3,10 @@
 //! A new table of accounts has one row type, and takes the next number from `0x100`. `declare.rs` explains the columns.
 
 mod checks;
+#[macro_use]
 mod declare;
 mod global;
 
-use declare::tables;
 pub(crate) use global::*;
 
 use super::void::Void;

@@ -43,5 +43,3 @@ macro_rules! tables {
     (@check $value:ty) => { |value, _| from_bytes::<$value>(value).is_ok() };
     (@check $value:ty, $check:ident) => { checks::$check };
 }
-
-pub(super) use tables;
