@@ -1,15 +1,20 @@
 //! An application's own sign-in page.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use serde_json::{Value, json};
 use support::browser::Browser;
 use support::client::Reply;
-use support::harness::{Account, PASSWORD, World};
+use support::clock::Forward;
+use support::harness::{Account, OPENID_BASE, Own, PASSWORD, World};
 use support::openid::{Application, CALLBACK, account_with, code_in};
 use support::phone::Phone;
 use support::themes::{OWN_PAGE, begin, complete, pass, path_of, sign_in};
 
 use crate::factors::text;
 use crate::mails::tab::Tab;
+use crate::providers::set_base;
 
 const ORIGIN: &str = "https://login.stories.test";
 
@@ -340,4 +345,43 @@ async fn an_export_has_neither_the_page_nor_the_theme() {
         export.contains(&product.application.id) && !export.contains(OWN_PAGE) && !export.contains("theme"),
         "{export}"
     );
+}
+
+#[tokio::test]
+async fn the_link_the_handle_and_recent_mfa_expire() {
+    let clock = Arc::new(Forward::default());
+    let own = Own::start_by(1, &clock).await;
+    set_base(&own.nodes[0], OPENID_BASE).await;
+    let account = Account::open(&own).await;
+    account.user(&own, "ann", &[]).await;
+    let application = Application::of(&own, &account, json!({"sign_in_url": OWN_PAGE})).await;
+    Phone::enrol(&own, &account, &account.token).await;
+    let wait = async |seconds| {
+        clock.pass(Duration::from_secs(seconds));
+        // The time of the cluster passes with its next command.
+        account.sign_in(&own, 0, "ann", PASSWORD).await.is(200);
+    };
+
+    let mut tab = Tab::new(&own);
+    let handle = begin(&mut tab.browser, &application.request(&[("max_age", "30")])).await;
+    let token = sign_in(&own, &account, &handle, "ann").await.is(200).text("access_token");
+    let other = begin(&mut tab.browser, &application.request(&[])).await;
+    let url = pass(&own, &account, &other, "ann").await;
+    wait(61).await;
+    assert_eq!(tab.open(&url).await.status, 410);
+    complete(&own, &account, &handle, &token).await.is(401);
+
+    wait(600).await;
+    let client = format!("/clients/{}", application.id);
+    for (method, path, body) in [
+        ("PATCH", client.as_str(), json!({"sign_in_url": "https://elsewhere.test/"})),
+        ("PUT", "/themes/shop", json!({"css": "a{}"})),
+    ] {
+        account.send(&own, 0, method, path, body).await.says(401, "insufficient_user_authentication");
+    }
+    account.send(&own, 0, "PUT", "/themes/shop", json!({"layout": "left"})).await.is(201);
+
+    sign_in(&own, &account, &handle, "ann").await.is(200);
+    wait(3_000).await;
+    sign_in(&own, &account, &handle, "ann").await.says(410, "link_expired");
 }
