@@ -36,6 +36,11 @@ pub(super) static THEME_SCRIPT: LazyLock<Asset> = LazyLock::new(|| {
     let text = concat!(include_str!("pages/console.js"), "{\n", include_str!("pages/theme.js"), "}\n");
     Asset::new(text, "text/javascript; charset=utf-8", "theme.js")
 });
+/// Replaces `STYLE` there, so that no other page loads the rules of the editor.
+pub(super) static THEME_STYLE: LazyLock<Asset> = LazyLock::new(|| {
+    let text = ui::style_sheet(concat!(include_str!("pages/ui.css"), include_str!("pages/theme.css")));
+    Asset::new(text, "text/css; charset=utf-8", "theme.css")
+});
 
 /// The style sheet of pages outside the console. A proxy may block `/console`.
 pub(super) static PUBLIC_STYLE: LazyLock<Asset> = LazyLock::new(|| Asset {
@@ -80,6 +85,7 @@ async fn asset(_: &Api, call: &Call, file: &str) -> Answer {
         Some((_, "js")) => &SCRIPT,
         Some((_, "logo.js")) => &LOGO_SCRIPT,
         Some((_, "theme.js")) => &THEME_SCRIPT,
+        Some((_, "theme.css")) => &THEME_STYLE,
         Some(_) | None => return Err(Problem::not_found("There is no such file.")),
     };
     let encoding = Encoding::for_file(&call.headers);
@@ -127,7 +133,7 @@ mod tests {
 
     #[test]
     fn templates_keep_to_the_policy() {
-        let known = String::from_utf8([&STYLE.text[..], &SCRIPT.text[..]].concat()).unwrap();
+        let known = String::from_utf8([&STYLE.text[..], &THEME_SCRIPT.text[..]].concat()).unwrap();
         let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("pages");
         let mut pages = 0;
         for entry in fs::read_dir(directory).unwrap() {

@@ -225,6 +225,12 @@ impl Things {
             account.ask(client, 0, "POST", &format!("/users/{}/disable", leaver.id)).await.is(200);
             self.leaver = leaver.id;
         }
+        self.renew_connections(client, route).await;
+        self.renew_settings(client, route).await;
+    }
+
+    async fn renew_connections(&mut self, client: &Client, route: &Route) {
+        let account = self.account.clone();
         if route.pattern.contains("{directory}") || route.pattern.ends_with("/managed-by") {
             self.directory = new_directory(client, &account).await;
         }
@@ -243,7 +249,6 @@ impl Things {
         if route.pattern.contains("{client}") {
             self.application = new_application(client, &account).await;
         }
-        self.renew_settings(client, route).await;
     }
 
     async fn renew_settings(&self, client: &Client, route: &Route) {

@@ -26,6 +26,7 @@ use crate::page::{Page, Saved};
 struct ThemePage {
     frame: Frame,
     here: String,
+    style: &'static str,
     script: &'static str,
     form: ThemeForm,
     errors: FieldError,
@@ -108,6 +109,7 @@ impl ThemePage {
         Ok(Self {
             frame: Frame::new(page, Section::Themes, own.name.as_str())?,
             here: url_of(page, &own.name),
+            style: assets::THEME_STYLE.path(),
             script: assets::THEME_SCRIPT.path(),
             errors: FieldError::default(),
             file_error: None,
