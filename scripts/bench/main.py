@@ -32,6 +32,7 @@ import governance
 import growth
 import headline
 import history
+import hooks
 import idle
 import imports
 import join
@@ -78,6 +79,7 @@ RUNS = {
     "access": (access.access, "who may use an application, among USERS (300000): first pages, and CSV exports"),
     "forward_auth": (forward_auth.forward_auth, "forward auth with a session's cookie against a permission check"),
     "policies": (policies.policies, "introspection and forward auth with 100 access policies against none; also OLD=FILE"),
+    "hooks": (hooks.hooks, "what a hook adds to a token, and what a hanging one costs others; also OLD=FILE"),
     "organizations": (organizations.organizations, "sign-ins, tokens and lists among ORGANIZATIONS (100000) against 200; also OLD=FILE"),
     "ldap": (ldap.ldap, "LDAP searches against slapd, and binds against sign-ins"),
     "ldap_sync": (ldap_sync.ldap_sync, "the first sync and an idle poll of an LDAP provider with SIZES (3000,30000) users"),

@@ -56,6 +56,9 @@ field_types! {
         MailSubjectText {"pattern": patterns::NO_CONTROLS, "minLength": 1, "maxLength": MAX_SUBJECT}
         MailBodyText {"minLength": 1, "maxLength": MAX_TEXT}
         MailGrantText {"enum": ["client_credentials", "refresh_token"]}
+        HookPointText {"enum": ["registration", "sign_in", "token"]}
+        HookFailureText {"enum": ["deny", "allow"]}
+        HookStateText {"enum": ["report_only", "enforced", "paused"]}
         PasswordSourceKindText {"enum": ["cognito", "okta", "oauth", "http"]}
         SmsGatewayKindText {"enum": ["http", "twilio"]}
         PolicyRequirementText {"enum": ["aal2", "phr", "deny"]}

@@ -131,7 +131,7 @@ fn write_outcome(class: Class, record: &AuditRecord, sentence: &Sentence) -> Val
         return json!({"status_id": 1, "status": "New", "severity_id": 4, "severity": "High"});
     }
     // A SIEM must count it neither as a successful authentication nor as a failed one.
-    if record.action == REPORTED {
+    if matches!(record.action.as_str(), REPORTED | crate::domain::hook::REPORTED) {
         return json!({"status_id": 99, "status": "Report-only", "status_detail": record.detail, "severity_id": 1, "severity": "Informational"});
     }
     // A restore can bring back any access, and not all of it has an event.

@@ -164,6 +164,7 @@ impl Values<'_> {
         let target = self.record.target.as_str();
         match placeholder {
             "target" => Some(target.to_owned()),
+            "hook" => names::id_in(target, "hook/").map(str::to_owned),
             "domain" => names::id_in(target, "domain/").map(str::to_owned),
             // `organization/ID name require=aal2`
             "settings" => {

@@ -158,6 +158,7 @@ writing! {
     WriteSettings = permission::WRITE_SETTINGS;
     WriteBlocks = permission::EVERYTHING;
     WriteDirectories = permission::EVERYTHING;
+    WriteHooks = permission::EVERYTHING;
     WritePasswordSource = permission::EVERYTHING;
     WriteSmsGateway = permission::EVERYTHING;
     WriteProviders = permission::EVERYTHING;

@@ -18,7 +18,7 @@ const CHAPTERS: [(&str, &[Topic]); 3] = [
             ("Access", &["app", "policy", "network", "resource", "access", "request", "review"]),
             ("Connections", &["provider", "scim", "import", "export"]),
             ("Monitoring", &["audit", "alert", "webhook"]),
-            ("Account", &["account", "theme", "config", "api"]),
+            ("Account", &["account", "theme", "hook", "config", "api"]),
         ],
     ),
     (

@@ -79,6 +79,8 @@ const TOPICS: &[(&str, &str)] = &[
     ("/events", "docs/administer/webhooks.md"),
     ("/webhooks", "docs/administer/webhooks.md"),
     ("/new-webhook", "docs/administer/webhooks.md"),
+    ("/hooks", "docs/administer/hooks.md"),
+    ("/new-hook", "docs/administer/hooks.md"),
     ("/branding", "docs/administer/branding.md"),
     ("/themes", "docs/administer/themes.md"),
     ("/mail", "docs/administer/branding.md"),

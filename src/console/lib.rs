@@ -36,6 +36,7 @@ mod forms;
 mod frame;
 mod groups;
 mod help;
+mod hooks;
 mod imports;
 mod invitations;
 mod listed;
@@ -133,6 +134,7 @@ pub fn routes() -> Vec<Route> {
         audit::routes(),
         alerts::routes(),
         webhooks::routes(),
+        hooks::routes(),
         mail::routes(),
         sms::routes(),
         branding::routes(),

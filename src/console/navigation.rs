@@ -35,6 +35,7 @@ pub(super) enum Section {
     Governance,
     Audit,
     Webhooks,
+    Hooks,
     Branding,
     Themes,
     Mail,
@@ -143,6 +144,7 @@ const GROUPS: [(&str, &[Link]); 5] = [
     (
         "Account",
         &[
+            link(Section::Hooks, "/hooks", "Hooks", "branch", permission::READ_WEBHOOKS),
             link(Section::Branding, "/branding", "Branding", "drop", permission::READ_SETTINGS),
             link(Section::Themes, "/themes", "Themes", "browser", permission::READ_SETTINGS),
             link(Section::Mail, "/mail", "Email", "mail", permission::READ_USERS),

@@ -70,7 +70,7 @@ const COUNT_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long the page waits for records that are in files.
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 /// The prefixes of the actions that change the account.
-const CHANGES: [&str; 20] = [
+const CHANGES: [&str; 21] = [
     "account.create",
     "api-key.",
     "client.create",
@@ -91,6 +91,7 @@ const CHANGES: [&str; 20] = [
     "signing-key.",
     "user.",
     "webhook.",
+    "hook.",
 ];
 
 async fn overview(page: &Page<'_>) -> Answer {

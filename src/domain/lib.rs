@@ -26,7 +26,7 @@ mod values;
 
 use authentication::live_keys;
 pub use authentication::{
-    alert, credential, factor, hosted, key, lockout, policy, session, sign_in, status_list, subject_key,
+    alert, credential, factor, hook, hosted, key, lockout, policy, session, sign_in, status_list, subject_key,
 };
 pub use authorization::{
     access_policy, authority, binding, decision, delegation, effective, membership, resource, role, workflow,
@@ -392,6 +392,8 @@ pub enum Action {
     Organization(organization::OrganizationCommand),
     /// The themes of the hosted pages.
     Theme(openid::theme::ThemeCommand),
+    /// Hooks, the values that they supply, and their calls.
+    Hook(hook::HookCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -109,6 +109,8 @@ impl From<Failure> for Problem {
                 "The directory or identity provider that verifies this sign-in is unavailable. Try again later.",
                 5,
             ),
+            Failure::DeniedByHook(message) => denied_by_hook(&message),
+            Failure::HookFailed => Self::unavailable("temporarily_unavailable", HOOK_FAILED, 1),
             Failure::DnsUnavailable => Self::unavailable("dns_unavailable", "The DNS did not respond. Try again later.", 5),
             Failure::SmsNotSent(_) => sms_not_sent(
                 "request a new code in 30 seconds, or use another factor. Earlier SMS codes are no longer valid",
@@ -120,6 +122,14 @@ impl From<Failure> for Problem {
             }
         }
     }
+}
+
+const HOOK_FAILED: &str =
+    "A hook of this account could not decide the request. Nothing was changed. Try again.";
+
+pub fn denied_by_hook(message: &str) -> Problem {
+    let detail = if message.is_empty() { "A hook of this account has denied the request." } else { message };
+    Problem::forbidden("denied_by_hook", detail.to_owned())
 }
 
 /// Not a 503: another node would call the same gateway.

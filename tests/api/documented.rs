@@ -10,6 +10,7 @@ mod configuration;
 mod directories;
 mod factors;
 mod groups;
+mod hooks;
 mod imports;
 mod links;
 mod mail;
@@ -179,6 +180,7 @@ async fn a_node_answers_as_the_document_says() {
     sms::ask_all(&mut asker).await;
     factors::ask_all(&mut asker).await;
     applications::ask_all(&mut asker).await;
+    hooks::ask_all(&mut asker).await;
     themes::ask_all(&mut asker).await;
     themes::ask_for_own_page(&mut asker).await;
     factors::ask_passkeys(&mut asker).await;

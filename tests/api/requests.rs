@@ -156,6 +156,9 @@ impl Things {
             self.renew_provisioning(client, route).await;
             return;
         }
+        if route.pattern.contains("{hook}") {
+            return renew_hook(client, &self.account).await;
+        }
         if route.pattern.contains("{theme}") {
             return renew_theme(client, &self.account).await;
         }
@@ -339,6 +342,7 @@ impl Things {
             .replace("{list}", "00000000000000000000000000000000")
             .replace("{mail}", "1-0")
             .replace("{network}", "sample")
+            .replace("{hook}", "sample")
             .replace("{theme}", "sample")
             .replace("files/{file}", "files/logo.png")
             .replace("{handle}", "expired")
@@ -410,6 +414,10 @@ impl Things {
                 json!({"items": [{"id": "1-u-00000000-0000-4000-8000-000000000000", "decision": "keep"}]})
             }
             ("POST", "sign-in-requests/{handle}/complete") => json!({"keep_signed_in": false}),
+            ("PUT", "hooks/{hook}") => {
+                json!({"point": "registration", "url": format!("{}new", support::receiver::receiver()), "state": "paused"})
+            }
+            ("POST", "hooks/{hook}/test") => json!({"user": "new@example.com"}),
             ("PUT", "themes/{theme}") => json!({"layout": "left"}),
             ("PUT", "themes/{theme}/files/{file}") => json!({"content": "iVBORw0KGgo="}),
             ("PUT", "networks/{network}") => json!({"ranges": ["198.51.100.0/24"]}),
@@ -610,6 +618,12 @@ async fn renew_access_policy(client: &Client, account: &Account) {
     ] {
         assert!(account.send(client, 0, "PUT", path, body).await.status < 300);
     }
+}
+
+/// It is paused, so that no sample calls it, and differs from the sample request.
+async fn renew_hook(client: &Client, account: &Account) {
+    let hook = json!({"point": "registration", "url": support::receiver::receiver(), "state": "paused"});
+    assert!(account.send(client, 0, "PUT", "/hooks/sample", hook).await.status < 300);
 }
 
 /// A theme with a file. Both differ from the sample requests.

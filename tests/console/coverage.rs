@@ -152,6 +152,8 @@ async fn furnish(cluster: &Own, account: &Account) {
     customer.create_group(cluster).await;
     let domains = format!("/organizations/{}/domains", customer.id);
     account.send(cluster, 0, "POST", &domains, json!({"domain": "pending.test"})).await.is(201);
+    let hook = json!({"point": "sign_in", "url": support::receiver::receiver(), "applications": "all", "state": "paused"});
+    account.send(cluster, 0, "PUT", "/hooks/terms", hook).await.is(201);
     account.send(cluster, 0, "PUT", "/themes/shop", json!({})).await.is(201);
     account.send(cluster, 0, "PUT", "/networks/office", json!({"ranges": ["203.0.113.0/24"]})).await.is(201);
     let policy = json!({"applications": ["active"], "except_groups": ["Staff"], "outside": ["office"], "require": "aal2"});

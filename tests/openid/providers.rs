@@ -4,6 +4,7 @@ mod broken;
 mod by_domain;
 mod flows;
 mod gaps;
+mod hooks;
 mod imported;
 mod kinds;
 mod linking;

@@ -25,6 +25,7 @@ pub mod clock;
 pub mod console;
 pub mod form;
 pub mod harness;
+pub mod hooks;
 pub mod imports;
 pub mod ldap;
 pub mod mailbox;

@@ -332,6 +332,15 @@ groups:
           summary: A user who lost access {{ $value | humanizeDuration }} ago is still active in an application
           runbook: docs/operate/monitoring.md#deactivations-are-delayed
 
+      - alert: ConclaveHookFails
+        expr: max by (job) (conclave_hooks_failing{job="conclave"}) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} enforced hooks are failing"
+          description: Their users cannot sign in, or pass without their decision.
+          runbook: docs/operate/monitoring.md#a-hook-fails
+
       - alert: ConclaveLdapSyncStale
         # Each provider has its own interval, so the nodes decide what is stale. The delay lets a sync catch up after an outage.
         expr: min by (job) (conclave_ldap_stale_providers{job="conclave"}) > 0

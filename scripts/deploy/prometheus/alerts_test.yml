@@ -55,6 +55,7 @@ tests:
       - {series: 'conclave_mails_failed_total{job="conclave", instance="a"}', values: '0+1x300'}
       - {series: 'conclave_provisioning_oldest_deactivation_seconds{job="conclave", instance="a"}', values: '600x300'}
       - {series: 'conclave_ldap_stale_providers{job="conclave", instance="a"}', values: '0x300'}
+      - {series: 'conclave_hooks_failing{job="conclave", instance="a"}', values: '0x300'}
       # A node that is cut off sees no new syncs.
       - {series: 'conclave_ldap_stale_providers{job="conclave", instance="b"}', values: '1x300'}
     promql_expr_test:
@@ -233,6 +234,7 @@ tests:
       - {series: 'conclave_mails_failed_total{job="conclave", instance="b"}', values: '0+1x300'}
       - {series: 'conclave_provisioning_oldest_deactivation_seconds{job="conclave", instance="b"}', values: '900+15x300'}
       - {series: 'conclave_ldap_stale_providers{job="conclave", instance="b"}', values: '1x300'}
+      - {series: 'conclave_hooks_failing{job="conclave", instance="b"}', values: '1x300'}
     # Not which labels, which the rules say: that each of them fires. The suite `deploy` sees that none is missing here.
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -256,6 +258,7 @@ tests:
           - {labels: '{alertname="ConclaveHashQueueFull"}', value: 1}
           - {labels: '{alertname="ConclaveHistoryLost"}', value: 1}
           - {labels: '{alertname="ConclaveHistoryWaits"}', value: 1}
+          - {labels: '{alertname="ConclaveHookFails"}', value: 1}
           - {labels: '{alertname="ConclaveHttpCertificateExpires"}', value: 3}
           - {labels: '{alertname="ConclaveLdapSyncStale"}', value: 1}
           - {labels: '{alertname="ConclaveLeaderChangesOften"}', value: 1}

@@ -9,7 +9,6 @@ use crate::fields::patterns::{REGISTERED_ID, RESOURCE_TYPE};
 /// A parameter of a path.
 pub(super) fn in_path(path: &str, name: &str) -> Value {
     const ID: &str = "2c9a3f8e-6d0b-4f5e-9a51-0d7c6f1f8b11";
-    const NAME: &str = "^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$";
     let is_rodmena = path.starts_with("/api/") && !path.starts_with("/api/v1/");
     let (about, example) = match name {
         "user" if is_rodmena => ("The user's name: 1 to 64 letters, digits and `_ - . @ + : |`.", "john_doe"),
@@ -55,6 +54,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "client" => ("The client's ID (`client_id` in OpenID Connect).", "orders"),
         "webhook" => ("The webhook's ID.", ID),
         "import" => ("The import's ID.", ID),
+        "hook" => ("The hook's name: 1 to 64 letters, digits and `_ - .`.", "billing"),
         "theme" => ("The theme's name: 1 to 64 letters, digits and `_ - .`.", "shop"),
         "file" => ("The file's name: 1 to 64 letters, digits and `_ - .`.", "logo.png"),
         "handle" => ("The parameter `request` in the URL of the own sign-in page.", "the-handle"),
@@ -78,7 +78,20 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         _ => ("", ""),
     };
     // A value that does not match the pattern names nothing and gives 400 or 404. A single dot is not a path segment.
-    let schema = match name {
+
+    json!({
+        "name": name,
+        "in": "path",
+        "required": true,
+        "description": about,
+        "schema": describe_path_value(name, is_rodmena),
+        "example": example,
+    })
+}
+
+fn describe_path_value(name: &str, is_rodmena: bool) -> Value {
+    const NAME: &str = "^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$";
+    match name {
         "user" if is_rodmena => {
             json!({"type": "string", "pattern": r"^(?!\.{1,2}$)[A-Za-z0-9_.@+:|-]{1,64}$"})
         }
@@ -90,7 +103,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         | "import" | "app_password" | "credential" => {
             json!({"type": "string", "format": "uuid"})
         }
-        "network" | "policy" | "theme" | "file" => json!({"type": "string", "pattern": NAME}),
+        "network" | "policy" | "theme" | "file" | "hook" => json!({"type": "string", "pattern": NAME}),
         "type" => json!({"type": "string", "pattern": RESOURCE_TYPE, "maxLength": 64}),
         "id" => json!({"type": "string", "pattern": REGISTERED_ID}),
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),
@@ -100,15 +113,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "kind" => json!({"type": "string", "enum": TextKind::ALL.map(TextKind::name).as_slice()}),
         "language" => json!({"type": "string", "enum": languages().collect::<Vec<_>>()}),
         _ => json!({"type": "string", "minLength": 1, "maxLength": 254}),
-    };
-    json!({
-        "name": name,
-        "in": "path",
-        "required": true,
-        "description": about,
-        "schema": schema,
-        "example": example,
-    })
+    }
 }
 
 /// The headers that requests may have.

@@ -66,6 +66,15 @@ const EVENTS: &[Event] = &[
     Event::new("client.refuse-saml", "SAML message rejected", "apps")
         .target("client/ID")
         .failed("A SAML message of {client} was rejected"),
+    Event::new("hook.deny", "Denied by a hook", "branch")
+        .target("hook/billing client/ID user/ID")
+        .failed("The hook {hook} denied {user} at {client} | The hook {hook} denied a registration from {domain} | The hook {hook} denied a registration"),
+    Event::new("hook.fail", "Hook failed", "branch")
+        .target("hook/billing client/ID user/ID")
+        .failed("The hook {hook} failed for {user} at {client} | The hook {hook} failed for a registration from {domain} | The hook {hook} failed for a registration"),
+    Event::new("hook.report", "Report-only hook denied or failed", "branch")
+        .target("hook/billing client/ID user/ID")
+        .done("The report-only hook {hook} denied or failed for {user} at {client} | The report-only hook {hook} denied or failed for a registration from {domain} | The report-only hook {hook} denied or failed for a registration"),
     Event::new("ldap.bind", "LDAP bind", "signin")
         .target("client/ID user/ID")
         .done("{user} signed in to {client} over LDAP | {client} connected over LDAP")

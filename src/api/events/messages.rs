@@ -30,6 +30,24 @@ const EVENTS: &[Event] = &[
         .done("{actor} requested a new support address"),
     Event::new("test-mail.send", "Test email sent", "mail")
         .done("{actor} sent a test email"),
+    Event::new("hook.create", "Hook created", "branch")
+        .target("hook/billing").changes()
+        .done("{actor} created the hook {hook}"),
+    Event::new("hook.delete", "Hook deleted", "branch")
+        .target("hook/billing").changes()
+        .done("{actor} deleted the hook {hook}"),
+    Event::new("hook.replace-secret", "Hook secret rotated", "branch")
+        .target("hook/billing")
+        .done("{actor} rotated the secret of the hook {hook}"),
+    Event::new("hook.reseal", "Hook secret re-encrypted", "branch")
+        .target("hook/billing")
+        .done("{actor} re-encrypted the secret of the hook {hook}"),
+    Event::new("hook.test", "Hook tested", "branch")
+        .target("hook/billing")
+        .done("{actor} tested the hook {hook}"),
+    Event::new("hook.update", "Hook changed", "branch")
+        .target("hook/billing").changes()
+        .done("{actor} changed the hook {hook}: {changes} | {actor} changed the hook {hook}"),
     Event::new("webhook.create", "Webhook created", "bolt")
         .target("webhook/ID at HOST")
         .done("{actor} created {the webhook}")

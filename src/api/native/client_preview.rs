@@ -1,7 +1,7 @@
 //! The token preview of a client.
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
 
 use super::clients::client_id;
@@ -38,6 +38,9 @@ struct PreviewBody {
     scope: Option<String>,
     /// The API that the access token is for. Default: the client's `default_resource`.
     resource: Option<String>,
+    /// Sample values for the mappings from `hook.KEY`, because no hook is called: at most 2 KiB.
+    #[schema(value_type = Option<Object>)]
+    hook_values: Option<Map<String, Value>>,
 }
 
 /// Unsigned claims.
@@ -78,7 +81,13 @@ async fn preview(
         return Err(Problem::conflict("openid_not_configured", how));
     }
 
-    let request = PreviewRequest { user, scope: body.scope.as_deref(), resource: body.resource.as_deref() };
+    let hook_values = &body.hook_values.unwrap_or_default();
+    let request = PreviewRequest {
+        user,
+        scope: body.scope.as_deref(),
+        resource: body.resource.as_deref(),
+        hook_values,
+    };
     let Preview { id_token, access_token, userinfo, omitted } =
         api.app.preview_tokens((permit, &users), client, request)?;
     let body = PreviewView { id_token, access_token, userinfo, omitted };

@@ -41,6 +41,7 @@ pub mod export;
 mod factors;
 pub(super) mod federated_credentials;
 mod groups;
+pub mod hooks;
 pub mod identities;
 pub mod imports;
 mod invitations;
@@ -295,6 +296,7 @@ fn access_sections() -> Vec<Section> {
             export::operations(),
         ),
         section("Webhooks", "Deliver events to other systems over HTTP.", webhooks::operations()),
+        section("Hooks", "Your own logic at registration, sign-in and token issuance.", hooks::operations()),
         section("Cluster", "Cluster administration, for operators.", cluster_operations()),
     ]
 }

@@ -163,7 +163,7 @@ struct WebhookRequest {
 #[derive(Deserialize, ToSchema)]
 #[schema(as = WebhookHeader)]
 #[serde(deny_unknown_fields)]
-struct HeaderRequest {
+pub(super) struct HeaderRequest {
     /// For example `Authorization` or `X-Api-Key`. Names that HTTP, proxies or the signature use are rejected.
     #[schema(pattern = "^[A-Za-z0-9_-]{1,64}$")]
     name: String,
@@ -172,7 +172,7 @@ struct HeaderRequest {
 }
 
 impl HeaderRequest {
-    fn parse(self) -> Result<NewHeader, Problem> {
+    pub(super) fn parse(self) -> Result<NewHeader, Problem> {
         Ok(NewHeader::parse(&self.name, &self.value)?)
     }
 }

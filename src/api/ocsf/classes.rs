@@ -30,10 +30,10 @@ const OTHER: u32 = 99;
 pub(super) const ACTIVITIES: &[(Class, u32, &str, &str)] = &[
     (Class::DetectionFinding, 1, "Create", "alert.password_spraying alert.repeated_failures session.end-on-reuse client.end-on-reuse factor.maybe-copied"),
     (Class::Authentication, 1, "Logon", "session.open session.refuse session.deny factor.refuse ldap.bind identity-provider.refuse"),
-    (Class::Authentication, 1, "Logon", "client.sign-in client.open-session client.refuse* session.rate-limit"),
+    (Class::Authentication, 1, "Logon", "client.sign-in client.open-session client.refuse* session.rate-limit hook.deny hook.fail"),
     (Class::Authentication, 2, "Logoff", "session.end session.end-all token.revoke client.void-tokens"),
     (Class::Authentication, 6, "Preauth", "session.challenge sign-in-code.request factor-code.request sms-code.request"),
-    (Class::Authentication, OTHER, "Other", "session.* user.prove-password client.decide-device client.request-device access-policy.report"),
+    (Class::Authentication, OTHER, "Other", "session.* user.prove-password client.decide-device client.request-device access-policy.report hook.report"),
     (Class::AccountChange, 1, "Create", "user.create user.create-first-admin user.register user.import service-account.create"),
     (Class::AccountChange, 2, "Enable", "user.enable service-account.enable"),
     (Class::AccountChange, 3, "Password Change", "user.set-password"),

@@ -12,7 +12,7 @@ use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit, host_of};
 use super::way_back::Application;
-use super::{providers, realm, redirect, rights, saml};
+use super::{hooks, providers, realm, redirect, rights, saml};
 use crate::app::openid::assurance::Assurance;
 use crate::app::openid::authorize::{Browser, Next, decide};
 use crate::app::openid::clients::KnownClient;
@@ -224,18 +224,9 @@ pub(super) fn continue_authorization(
             saml::go_to_response(visit, &authorization)
         }
         (Next::Answer, Some(browser)) => {
-            let (app, to) = (&visit.api.app, authorization.to.clone());
-            let address = visit.call.address();
-            match app.authorization_code(
-                &visit.view,
-                visit.account,
-                client,
-                authorization,
-                (browser, organization),
-                address,
-            )? {
-                Ok(code) => visit.tell(&to, client.row.name.as_str(), &[("code", &code)]),
-                Err(error) => visit.tell_unasked(&to, error),
+            match hooks::SignIn::new(visit, &authorization, client, (browser, organization)).defer()? {
+                Some(to_hooks) => Ok(to_hooks),
+                None => respond_with_code(visit, authorization, client, (browser, organization)),
             }
         }
         (Next::Consent, Some(browser)) => {
@@ -252,6 +243,27 @@ pub(super) fn continue_authorization(
             visit.tell_unasked(&authorization.to, OAuthError("temporarily_unavailable", how))
         }
         (Next::SignIn | Next::Answer | Next::Consent, _) => go_to_sign_in(visit, authorization, client),
+    }
+}
+
+/// The last step, after the access rules, the policies and the hooks.
+pub(super) fn respond_with_code(
+    visit: &Visit<'_>,
+    authorization: AuthorizationRequest,
+    client: &KnownClient,
+    admitted: (&Browser, Option<GroupId>),
+) -> Answer {
+    let (to, address) = (authorization.to.clone(), visit.call.address());
+    match visit.api.app.authorization_code(
+        &visit.view,
+        visit.account,
+        client,
+        authorization,
+        admitted,
+        address,
+    )? {
+        Ok(code) => visit.tell(&to, client.row.name.as_str(), &[("code", &code)]),
+        Err(error) => visit.tell_unasked(&to, error),
     }
 }
 

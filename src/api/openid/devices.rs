@@ -15,12 +15,13 @@ use super::pending::PendingRequest;
 use super::sign_in::{Refusal, in_time, refusal};
 use super::texts::fill;
 use super::visit::{MessagePage, Visit};
-use super::{redirect, rights, root};
+use super::{hooks, redirect, rights, root};
 use crate::app::Failure;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::device::shown_code;
 use crate::app::openid::organization::{OrganizationRequest, Selection};
 use crate::call::Call;
+use crate::domain::hook::Point;
 use crate::domain::openid::device::{DeviceAnswer, DeviceRequest, is_recent_sign_in};
 use crate::domain::{GroupId, organization};
 use crate::domain::{Rejection, SecretHash};
@@ -203,6 +204,7 @@ fn question_page(
     let question = app.seal_question(visit.account, &browser.session, hash)?;
     let mut hidden = vec![("user_code", typed.to_owned()), ("question", question)];
     hidden.extend(organization.map(|id| ("chosen_organization", id.to_string())));
+    hidden.extend(hooks::keep_count(visit));
     let found =
         organization.map(|id| organization::find(&visit.view, visit.account, id)).transpose()?.flatten();
     let about = found.map(|row| fill(t.continue_to, &[("app", row.value.name.as_str())]));
@@ -220,7 +222,13 @@ fn question_page(
         signed_in_as: signed_in_as(visit, browser)?,
         other_account: visit.at("sign-in", &[("page", "device"), ("user_code", typed)]),
     };
-    visit.show_own(refusal.map_or(StatusCode::OK, |refusal| refusal.status), &page)
+
+    let status = refusal.map_or(StatusCode::OK, |refusal| refusal.status);
+    // A hook may redirect the form to another site.
+    if app.awaits_hooks(&visit.view, visit.account, Point::SignIn, &device.client)? {
+        return visit.show(status, &page);
+    }
+    visit.show_own(status, &page)
 }
 
 /// Accepts the typed code, or the answer for the device.
@@ -271,6 +279,13 @@ pub(super) async fn decide(api: &Api, call: &Call, account: &str) -> Answer {
         Ok(organization) => organization,
         Err(page) => return Ok(page),
     };
+    if is_allowed
+        && let Some(page) =
+            hooks::SignIn::of_device(&visit, (&device, &typed), (browser, organization)).check().await?
+    {
+        return Ok(page);
+    }
+
     let deciding =
         api.app.decide_device(visit.account, &browser.session, asked, (is_allowed, organization), &request);
     match in_time(&visit, deciding).await {

@@ -14,6 +14,7 @@ mod factor;
 mod factor_names;
 mod factors;
 mod first_passkey;
+mod hooks;
 pub mod language;
 mod links;
 mod logout;
@@ -125,6 +126,7 @@ pub fn routes() -> Vec<Route> {
         route!(POST "/oidc/{account}/registration", open => registration::register, account),
         route!(GET "/oidc/{account}/consent", open => authorize::show_consent, account),
         route!(POST "/oidc/{account}/consent", open => authorize::consent, account),
+        route!(GET "/oidc/{account}/continue", open => hooks::resume, account),
         route!(GET "/oidc/{account}/organization", open => organizations::choice::show, account),
         route!(POST "/oidc/{account}/organization", open => organizations::choice::choose, account),
         route!(GET "/oidc/{account}/new-organization", open => organizations::sign_up::show, account),
@@ -350,6 +352,7 @@ mod tests {
                 "reset",
                 "registration",
                 "consent",
+                "continue",
                 "organization",
                 "new-organization",
                 "password",

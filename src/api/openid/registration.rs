@@ -385,6 +385,15 @@ fn refuse(visit: &Visit<'_>, form: &Form, names: &Names, failure: Failure) -> An
         wrong.name = Some(t.taken);
     } else if let Failure::WeakPassword(breaches) = &failure {
         wrong.password = faults(t, breaches);
+    } else if let Failure::DeniedByHook(_) | Failure::HookFailed = failure
+        && !form.has_address
+    {
+        let refusal = refusal(visit, &failure).ok_or(failure)?;
+        (status, wrong.email) = (refusal.status, Some(refusal.text));
+    } else if let Failure::DeniedByHook(_) = failure {
+        let refusal = refusal(visit, &failure).ok_or(failure)?;
+        return visit
+            .message_page(refusal.status, MessagePage { title: t.register, text: &refusal.text, on: None });
     } else if form.invited.is_some() && matches!(failure, Failure::Rejected(Rejection::LimitReached { .. })) {
         let message = MessagePage { title: t.went_wrong, text: t.organization_full, on: None };
         return visit.message_page(StatusCode::CONFLICT, message);

@@ -11,7 +11,7 @@ use super::authorize::{InvalidRequest, invalid_request_page, open, ready, signed
 use super::pages::{FORM_POST_POLICY, FormPost};
 use super::texts::fill;
 use super::visit::Visit;
-use super::way_back;
+use super::{hooks, way_back};
 use crate::app::Failure;
 use crate::app::openid::authorize::Browser;
 use crate::app::openid::request::{AuthorizationRequest, Return};
@@ -106,8 +106,14 @@ async fn proceed(
     if application.lacks_name_id(&visit.view, &browser.session.principal)? {
         return ask_for_email(visit, application, authorization, browser);
     }
+    let sign_in = hooks::SignIn::new(visit, authorization, &client, (browser, organization));
+    if let Some(page) = sign_in.check().await? {
+        return Ok(page);
+    }
+
     match app
         .saml_sign_in(
+            &visit.view,
             application,
             authorization,
             (&browser.session, organization),
@@ -121,7 +127,7 @@ async fn proceed(
         Err(Failure::Rejected(Rejection::BadCredentials)) => {
             visit.error_page(Some(&client), t.page_expired, t.open_again)
         }
-        Err(failure) => Err(failure.into()),
+        Err(failure) => sign_in.explain(failure),
     }
 }
 

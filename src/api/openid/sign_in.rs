@@ -387,6 +387,10 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         }
         Failure::DirectoryPasswordExpired(_) => Some(Refusal::invalid(t.directory_password_expired)),
         Failure::Rejected(Rejection::ManagedElsewhere) => Some(Refusal::invalid(t.password_in_directory)),
+        Failure::DeniedByHook(message) if message.is_empty() => {
+            refuse(StatusCode::FORBIDDEN, t.provider_refused, None)
+        }
+        Failure::DeniedByHook(message) => refuse(StatusCode::FORBIDDEN, message, None),
         Failure::Disabled => refuse(StatusCode::UNPROCESSABLE_ENTITY, t.user_disabled, None),
         // The last lock for codes never ends.
         Failure::Locked { until: Timestamp(u64::MAX) } => {
@@ -413,6 +417,7 @@ fn refusal_of(visit: &Visit<'_>, failure: &Failure, wrong: &str) -> Option<Refus
         | Failure::NotReady
         | Failure::IssuerUnavailable(_)
         | Failure::DnsUnavailable
+        | Failure::HookFailed
         | Failure::SourceUnavailable => refuse(StatusCode::SERVICE_UNAVAILABLE, t.try_again, Some(1)),
         // The API explains these to its clients in full; a page cannot help with them.
         Failure::Rejected(_)

@@ -20,6 +20,7 @@ use crate::app::openid::token::OpenIdTokens;
 use crate::call::Call;
 use crate::domain::audit::Observation;
 use crate::domain::{AccountId, Actor, Rejection};
+use crate::http::failures::denied_by_hook;
 use crate::http::json::{self as body, set};
 use crate::http::problem::Problem;
 use crate::http::query::{AUDIENCE, decode, split_off};
@@ -117,6 +118,13 @@ impl<T> FromClient<T> {
             Err(Failure::Rejected(Rejection::BadCredentials)) => {
                 api.saw(call, (account, Actor::Anonymous), "client.refuse", self.target(api, account), false);
                 Ok(no_client(self.is_basic, explain_rejection(&self.proof, self.has_id)))
+            }
+            // `error_description` may have only ASCII.
+            Err(Failure::DeniedByHook(message)) => {
+                let denial = denied_by_hook(&message);
+                let plain = denied_by_hook(if message.is_ascii() { &message } else { "" });
+                let body = json!({"error": "invalid_grant", "error_description": allowed(plain.detail()), "message": denial.detail()});
+                Ok(unkept(StatusCode::BAD_REQUEST, &body))
             }
             Err(Failure::WorkloadRejected(detail)) => {
                 self.record_rejection(api, call, account, detail);

@@ -8,6 +8,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::registry::Registry;
 
 use super::Failure;
+use super::hooks::HookMetrics;
 use super::tokens::Tokens;
 use crate::domain::alert::{self, AlertKind};
 use crate::domain::{Command, Principal, Read, Rejection, session};
@@ -20,6 +21,7 @@ pub struct Counts {
     limited: Family<Limited, Counter>,
     optimistic: Family<Attempt, Counter>,
     alerts: Family<RaisedAlert, Counter>,
+    pub(super) hooks: HookMetrics,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -97,6 +99,7 @@ impl Counts {
             "Client credentials proposed without a linearizable read; refused ones start over with one",
             self.optimistic.clone(),
         );
+        self.hooks.register(registry);
     }
 
     /// Counts the alerts that a command of this node has raised, so that the sum over all nodes has each once.
@@ -164,12 +167,14 @@ fn outcome(failure: &Failure) -> &'static str {
         | Failure::Endangers(_)
         | Failure::RecordsLost { .. }
         | Failure::WorkloadRejected(_)
+        | Failure::DeniedByHook(_)
         | Failure::KeyReused => REFUSED,
         Failure::Unavailable(_)
         | Failure::Revision(_)
         | Failure::NotReady
         | Failure::SourceUnavailable
         | Failure::DnsUnavailable
+        | Failure::HookFailed
         | Failure::IssuerUnavailable(_)
         | Failure::SmsNotSent(_)
         | Failure::Upgrading(_)

@@ -107,6 +107,12 @@ pub enum Failure {
     /// The token matches a federated credential, but the keys of its issuer cannot be read. The text is for the audit log only.
     #[error("the issuer of the workload's token is unavailable")]
     IssuerUnavailable(String),
+    /// With its message for the user, which may be empty. Nothing was done.
+    #[error("a hook has denied the request")]
+    DeniedByHook(String),
+    /// A hook gave no valid response in time, or a credential of the request may have been revoked while it waited. Nothing was done.
+    #[error("a hook has failed")]
+    HookFailed,
 }
 
 /// Where an expired password of an LDAP directory is changed.

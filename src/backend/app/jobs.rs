@@ -31,6 +31,7 @@ pub fn start(app: &Arc<App>, backups: Option<BackupSchedule>, read_lease: Option
     jobs.spawn(app().keep_imports());
     jobs.spawn(app().keep_saml());
     jobs.spawn(app().keep_domains());
+    jobs.spawn(app().report_hook_calls());
     jobs.spawn(app().finish_restores());
     jobs.spawn(app().watch_cluster());
     jobs.spawn(app().wake_feeds());

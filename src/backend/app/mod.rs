@@ -42,6 +42,7 @@ pub mod feed;
 pub mod first;
 pub mod first_passkey;
 pub mod holders;
+pub mod hooks;
 mod hosted;
 pub mod idempotency;
 pub mod imports;
@@ -207,7 +208,9 @@ pub struct App {
     issuer_prefix: OnceLock<String>,
     opened: OnceLock<()>,
     counts: counts::Counts,
-    observer: observer::Observer,
+    observer: Arc<observer::Observer>,
+    hooks: Arc<hooks::Calls>,
+    inviting_slots: hooks::InvitingSlots,
     limited_sign_ins: admit::limited::LimitedSignIns,
     /// Whether the node is stopping. It then reports that it is not ready, but still answers requests.
     pub is_stopping: AtomicBool,
@@ -278,6 +281,9 @@ impl App {
             .with_isolation(test_copy::Isolation::of(cluster.clone(), &settings.test_copy_allow))
             .with_memory(settings.max_outbound_bytes)
             .with_proxy(settings.outbound_proxy.clone());
+        let outbound = Arc::new(outbound);
+        let counts = counts::Counts::new();
+
         Ok(Self {
             cluster,
             hasher,
@@ -292,18 +298,20 @@ impl App {
             status_lists: status_lists::SignedLists::default(),
             openid: openid::Memory::default(),
             saml: saml::Keys::default(),
-            outbound: Arc::new(outbound),
+            hooks: Arc::new(hooks::Calls::new(Arc::clone(&outbound), counts.hooks.clone())),
+            outbound,
             federation: federation::Memory::default(),
             source_slots: password_source::Slots::default(),
             ldap_sources: ldap_source::Memory::default(),
+            inviting_slots: hooks::InvitingSlots::default(),
             sms_slots: sms::Slots::default(),
             organization_slots: organizations::RequestSlots::default(),
             shared_key: shared.transpose()?,
             mint_key: OnceLock::new(),
             issuer_prefix: OnceLock::new(),
             opened: OnceLock::new(),
-            counts: counts::Counts::new(),
-            observer: observer::Observer::default(),
+            counts,
+            observer: Arc::default(),
             limited_sign_ins: admit::limited::LimitedSignIns::default(),
             is_stopping: AtomicBool::new(false),
             is_bootstrap_decided: AtomicBool::new(false),
@@ -346,6 +354,7 @@ impl App {
     ) -> BoxFuture<'a, Result<Done, Failure>> {
         Box::pin(async move {
             self.needs_level(command.level(), request.deadline).await?;
+            self.run_registration_hooks(command, request).await?;
             registration::must_be_free(&self.cluster.view(), command)?;
             mail::recipient::check_command(&self.cluster.view(), command)?;
             passkeys::must_be_possible(&self.cluster.view(), command)?;

@@ -160,6 +160,8 @@ impl App {
                 uid = super::provisioning::settings::token_record(client, url);
                 super::provisioning::settings::associated_data(&account, &uid)
             }
+            SealedSecret::HookSecret(name) => super::hooks::secret_data(&account, name),
+            SealedSecret::HookHeader(name) => super::hooks::header_data(&account, name),
             SealedSecret::MailPassword => super::mail::PASSWORD,
             SealedSecret::HashKey(id) => super::password_hashes::associated_data(&account, id),
             SealedSecret::PasswordSourceSecret => super::password_source::associated_data(&account),
@@ -244,6 +246,12 @@ impl std::fmt::Display for InRow {
             }
             SealedSecret::ProvisioningToken(client, _) => {
                 write!(f, "the provisioning token of client {client} of account {}", self.account)
+            }
+            SealedSecret::HookSecret(name) => {
+                write!(f, "the secret of hook {name} of account {}", self.account)
+            }
+            SealedSecret::HookHeader(name) => {
+                write!(f, "the header of hook {name} of account {}", self.account)
             }
             SealedSecret::MailPassword => f.write_str("the credentials of the SMTP server"),
             SealedSecret::SigningKey(id) | SealedSecret::OpenIdKey(id) => {

@@ -94,12 +94,19 @@ impl SignInFailure {
         stored: FailedSignIn,
         shows_id: bool,
     ) -> Result<Self, Rejection> {
-        let (detail, requester) = detail::split_requester(&stored.detail);
+        let hook = stored.named("hook");
+        // A hook's message may say anything.
+        let (detail, requester) = if hook.is_some() {
+            (stored.detail.as_str(), None)
+        } else {
+            detail::split_requester(&stored.detail)
+        };
         let application = stored.named("client").map(|id| find_application(rows, account, id)).transpose()?;
         let (name, client) = application.unzip();
 
         let (cause, mut message) = match stored.named("identity-provider") {
             Some(id) => cause::of_provider(&provider_name(rows, account, id)?, detail),
+            None if let Some(hook) = hook => cause::of_hook(&stored.event, hook, detail),
             None => cause::of(&stored.event, detail, name.as_deref().unwrap_or_default()),
         };
         if let Some(id) = requester {

@@ -6,6 +6,7 @@ mod event;
 pub(in crate::app) mod header;
 mod lead;
 mod sending;
+mod signing;
 
 use conclave_cluster::state::View;
 use tokio::time::{Duration, Instant};
@@ -15,7 +16,6 @@ use crate::app::record::LogName;
 use crate::app::{App, Caller, Done, Failure, Request};
 use crate::auth::mint::Mint;
 use crate::auth::seal::AssociatedData;
-use crate::auth::token;
 use crate::domain::audit::search::{Order, Wanted, page};
 use crate::domain::audit::{self, Trail};
 use crate::domain::console::ConsoleCommand;
@@ -26,6 +26,7 @@ use endpoint::Answer;
 pub use event::{Content, Event, Formatter};
 pub use header::NewHeader;
 pub(in crate::app) use lead::Sending;
+pub(in crate::app) use signing::show_secret;
 
 /// The result of a webhook test.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -187,7 +188,8 @@ impl App {
         webhook: WebhookId,
     ) -> Result<(Secret<String>, Sealed), Failure> {
         let secret = mint.webhook_secret()?;
-        Ok((event::shown(&secret), self.seal_webhook_secret(account, webhook, secret.expose())?))
+        let sealed = self.seal_for(&associated_data(&account, &webhook.to_string()), secret.expose())?;
+        Ok((show_secret(&secret), sealed))
     }
 
     /// A secret that an administrator has chosen, as it is stored; `None` if it is the `current` one.
@@ -198,33 +200,7 @@ impl App {
         chosen: &Secret<String>,
         current: Option<&Sealed>,
     ) -> Result<Option<Sealed>, Failure> {
-        let secret = event::parse_secret(chosen)?;
-        let current = current.map(|sealed| self.open_webhook_secret(account, webhook, sealed)).transpose()?;
-        if current.is_some_and(|current| token::is_same_secret(current.expose(), secret.expose())) {
-            return Ok(None);
-        }
-        self.seal_webhook_secret(account, webhook, secret.expose()).map(Some)
-    }
-
-    fn seal_webhook_secret(
-        &self,
-        account: AccountId,
-        webhook: WebhookId,
-        secret: &[u8],
-    ) -> Result<Sealed, Failure> {
-        let sealed = self.keyring.sealer().seal(&associated_data(&account, &webhook.to_string()), secret);
-        sealed.map(Sealed::new).map_err(|_| Failure::Internal("the random number generator failed"))
-    }
-
-    fn open_webhook_secret(
-        &self,
-        account: AccountId,
-        webhook: WebhookId,
-        sealed: &Sealed,
-    ) -> Result<Secret<Vec<u8>>, Failure> {
-        let opened =
-            self.keyring.sealer().open(&associated_data(&account, &webhook.to_string()), sealed.as_bytes());
-        opened.map_err(|_| Failure::Internal("cannot decrypt a webhook secret with the key file"))
+        self.choose_signing_secret(&associated_data(&account, &webhook.to_string()), chosen, current)
     }
 }
 

@@ -28,8 +28,8 @@ fn is_secret(path: &[&str]) -> bool {
         path,
         ["clients" | "identity_providers", _, "client_secret" | "private_key", ..]
             | ["provisioning", _, "token"]
-            | ["webhooks", _, "secret"]
-            | ["webhooks", _, "header", "value"]
+            | ["webhooks" | "hooks", _, "secret"]
+            | ["webhooks" | "hooks", _, "header", "value"]
             | ["sms", "authorization" | "auth_token"]
             | ["password_source", "client_secret"]
     )

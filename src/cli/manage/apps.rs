@@ -82,6 +82,9 @@ pub(crate) enum AppCommand {
         /// The API that the access token is for.
         #[arg(long, value_name = "URI")]
         resource: Option<String>,
+        /// Sample values for the mappings from hooks, as a JSON object.
+        #[arg(long, value_name = "JSON", value_parser = |text: &str| serde_json::from_str::<Value>(text))]
+        hook_values: Option<Value>,
     },
 }
 
@@ -232,16 +235,19 @@ pub(super) async fn run(
         AppCommand::Secret(args) => secret(api, args).await,
         AppCommand::FederatedCredentials(command) => Box::pin(federated_credentials::run(api, command)).await,
         AppCommand::Provisioning(command) => Box::pin(provisioning::run(api, command)).await,
-        AppCommand::Preview { app, user, scope, resource } => {
+        AppCommand::Preview { app, user, scope, resource, hook_values } => {
             let id = app.id(api).await?;
             if has_only_saml(&api.send(get(&["clients", &id])).await?) {
                 let request = get(&["clients", &id, "saml", "preview"]).query("user", Some(user));
                 return print::json(&api.send(request).await?);
             }
             let request = Request::new(Method::POST, &["clients", &id, "preview"]);
-            print::json(
-                &api.send(request.json(json!({"user": user, "scope": scope, "resource": resource}))).await?,
-            )
+            let mut body = json!({"user": user, "scope": scope, "resource": resource});
+            // An earlier release rejects a field that it does not know.
+            if let (Some(members), Some(values)) = (body.as_object_mut(), hook_values) {
+                members.insert("hook_values".to_owned(), values);
+            }
+            print::json(&api.send(request.json(body)).await?)
         }
     }
 }

@@ -25,6 +25,7 @@ mod federated_credentials;
 mod fields;
 mod group_requests;
 mod groups;
+mod hooks;
 mod login;
 mod networks;
 mod objects;
@@ -111,6 +112,9 @@ pub(super) enum ManageCommand {
     /// Manage themes: the look and the words of the sign-in pages.
     #[command(alias = "themes", after_help = themes::EXAMPLES)]
     Theme(Connected<themes::ThemeCommand>),
+    /// Manage hooks: your own logic at registration, sign-in and token issuance.
+    #[command(alias = "hooks", after_help = hooks::EXAMPLES)]
+    Hook(Connected<hooks::HookCommand>),
     /// Show who has set the credentials of a user or a service account, and confirm them.
     #[command(after_help = credentials::EXAMPLES)]
     Credentials(Connected<credentials::CredentialsCommand>),
@@ -183,6 +187,9 @@ impl ManageCommand {
             Self::Policy(args) => {
                 Box::pin(access_policies::run(&mut Connection::open(&args.connection).await?, args.command))
                     .await
+            }
+            Self::Hook(args) => {
+                Box::pin(hooks::run(&mut Connection::open(&args.connection).await?, args.command)).await
             }
             Self::Theme(args) => {
                 Box::pin(themes::run(&mut Connection::open(&args.connection).await?, args.command)).await

@@ -397,6 +397,18 @@ impl Applications {
         self.0.query(self.one(id).word("preview")).json(&body)
     }
 
+    /// The same with sample values for the mappings that read `hook.KEY`. No hook is called.
+    pub fn preview_with_hook_values(
+        &self,
+        id: impl Display,
+        user: impl Display,
+        (scope, resource): (&str, Option<&str>),
+        values: &serde_json::Value,
+    ) -> Call<Answer<TokenPreview>, Read> {
+        let body = serde_json::json!({"user": user.to_string(), "scope": scope, "resource": resource, "hook_values": values});
+        self.0.query(self.one(id).word("preview")).json(&body)
+    }
+
     /// Deletes an application, its secrets and its sessions.
     pub fn delete(&self, id: impl Display) -> Call<Answer<()>, Write> {
         self.0.command(Method::DELETE, self.one(id))

@@ -32,6 +32,7 @@ mod export;
 mod factors;
 mod federated_credentials;
 mod groups;
+mod hooks;
 mod identity_providers;
 mod imports;
 mod ldap_syncs;
@@ -139,6 +140,7 @@ pub use factors::{
 };
 pub use federated_credentials::{FederatedCredential, NewFederatedCredential, TokenTest, TokenTestResult};
 pub use groups::{Group, GroupChanges, Groups, NewGroup};
+pub use hooks::{CreatedHook, Hook, HookApplications, HookCall, HookCalls, HookSettings, Hooks, TestedHook};
 pub use identity_providers::{
     Identity, IdentityProvider, IdentityProviders, ProviderFailure, ProviderGroups, ProviderSettings,
     SamlServiceProvider, TestedProvider,

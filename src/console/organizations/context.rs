@@ -145,6 +145,9 @@ impl<'p> Context<'p> {
     /// The sentence for a failure that the user can correct. Any other is a problem.
     pub(super) fn explain(&self, failure: Failure) -> Result<String, Problem> {
         let t = self.t;
+        if let Failure::DeniedByHook(_) = failure {
+            return Ok(Problem::from(failure).detail().to_owned());
+        }
         let Failure::Rejected(rejection) = &failure else { return Err(self.page.problem(failure)) };
         let is_about_member = !self.page.call.parameter("user").is_empty();
 

@@ -22,7 +22,7 @@ use crate::domain::offboarding::items::{Delay, Item, State as ItemState};
 use crate::domain::offboarding::record;
 use crate::domain::openid::{client, secret};
 use crate::domain::webhook::{self, WebhookStatus};
-use crate::domain::{AccountId, Lifetime, Rejection, Timestamp, directory, factor, sign_in, user};
+use crate::domain::{AccountId, Lifetime, Rejection, Timestamp, directory, factor, hook, sign_in, user};
 use crate::http::problem::Problem;
 use crate::me::request_entry::open_reader;
 use crate::navigation::CLUSTER;
@@ -93,6 +93,7 @@ pub(super) async fn issues(page: &Page<'_>) -> Result<(Vec<Issue>, Option<String
     }
     if page.holds(permission::READ_WEBHOOKS)? {
         issues.extend(webhooks(view, account)?);
+        issues.extend(hooks(view, account)?);
     }
     if page.holds(permission::READ_SETTINGS)? || page.holds(permission::READ_AUDIT)? {
         issues.extend(retention::find_pending(view, account, now)?.as_ref().map(describe_retention));
@@ -363,6 +364,20 @@ fn ldap_syncs(view: &View, account: AccountId, now: Timestamp) -> Result<Vec<Iss
     }
     issues.truncate(SECRETS);
     Ok(issues)
+}
+
+fn hooks(view: &View, account: AccountId) -> Result<Option<Issue>, Rejection> {
+    let mut count = 0;
+    for row in hook::list(view, account)? {
+        let is_enforced = row.value.settings.state == hook::State::Enforced;
+        count += usize::from(
+            is_enforced && hook::activity::of(view, account, &row.value.name)?.failing_since.is_some(),
+        );
+    }
+
+    let title = format!("{} failing", counted(count, "hook is", "hooks are"));
+    Ok((count > 0)
+        .then(|| Issue::new("bad", "branch", title, "Sign-ins fail, or pass without its decision", "hooks")))
 }
 
 fn webhooks(view: &View, account: AccountId) -> Result<Option<Issue>, Rejection> {

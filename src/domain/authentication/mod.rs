@@ -3,6 +3,7 @@
 pub mod alert;
 pub mod credential;
 pub mod factor;
+pub mod hook;
 pub mod hosted;
 pub mod key;
 pub(crate) mod live_keys;

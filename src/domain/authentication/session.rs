@@ -608,6 +608,9 @@ pub(crate) fn prune(
             if tables::OWN_PAGE_SESSION.has(rows, account, id) {
                 remove(rows, tables::OWN_PAGE_SESSION.key(account, id));
             }
+            if tables::SESSION_HOOK_VALUES.has(rows, account, id) {
+                remove(rows, tables::SESSION_HOOK_VALUES.key(account, id));
+            }
             if tables::SESSION_TERMS.has(rows, account, id) {
                 remove(rows, tables::SESSION_TERMS.key(account, id));
             }

@@ -52,6 +52,7 @@ pub enum Resource {
     Network(NetworkName),
     AccessPolicy(PolicyName),
     Theme(crate::openid::theme::ThemeName),
+    Hook(crate::hook::HookName),
 }
 
 impl Expectation {
@@ -113,6 +114,7 @@ impl Resource {
             Self::Registered(target) => {
                 tables::REGISTERED.revision(rows, account, target.as_str().as_bytes())
             }
+            Self::Hook(name) => tables::HOOK.revision(rows, account, name.as_str().as_bytes()),
             Self::Theme(name) => tables::THEME.revision(rows, account, name.as_str().as_bytes()),
             Self::Network(name) => tables::NETWORK.revision(rows, account, name.as_str().as_bytes()),
             Self::AccessPolicy(name) => {
@@ -145,6 +147,7 @@ impl std::fmt::Display for Resource {
             Self::Provider(id) => write!(f, "identity-provider/{id}"),
             Self::Provisioning(id) => write!(f, "provisioning/{id}"),
             Self::Registered(target) => write!(f, "resource/{target}"),
+            Self::Hook(name) => write!(f, "hook/{name}"),
             Self::Theme(name) => write!(f, "theme/{name}"),
             Self::Network(name) => write!(f, "network/{name}"),
             Self::AccessPolicy(name) => write!(f, "access-policy/{name}"),

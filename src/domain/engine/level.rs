@@ -277,6 +277,8 @@ pub const ACCOUNTLESS_CLIENTS: u32 = 9;
 pub const ORGANIZATIONS: u32 = 9;
 /// Themes, and the own sign-in pages of applications.
 pub const THEMES: u32 = 9;
+/// Hooks, and the claims that they supply.
+pub const HOOKS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {
@@ -353,6 +355,7 @@ impl SealedSecret {
             Self::ProviderSecret(_) => FEDERATION,
             Self::HashKey(_) | Self::PasswordSourceSecret => IMPORTS,
             Self::SmsGatewaySecret => SMS,
+            Self::HookSecret(_) | Self::HookHeader(_) => HOOKS,
             Self::ProvisioningToken(..) => PROVISIONING,
         }
     }
@@ -387,6 +390,7 @@ impl Resource {
             Self::Registered(_) => RESOURCES,
             Self::Network(_) | Self::AccessPolicy(_) => ACCESS_POLICIES,
             Self::Theme(_) => THEMES,
+            Self::Hook(_) => HOOKS,
         }
     }
 }

@@ -219,6 +219,7 @@ pub enum Noun {
     Domain,
     Theme,
     File,
+    Hook,
 }
 
 impl std::fmt::Display for Noun {
@@ -261,6 +262,7 @@ impl std::fmt::Display for Noun {
             Self::Domain => "domain",
             Self::Theme => "theme",
             Self::File => "file",
+            Self::Hook => "hook",
         })
     }
 }

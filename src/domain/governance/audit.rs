@@ -532,6 +532,9 @@ fn resealed(secret: &SealedSecret) -> (&'static str, String) {
         SealedSecret::PasswordSourceSecret => ("password-source.reseal", String::new()),
         SealedSecret::SmsGatewaySecret => ("sms-gateway.reseal", String::new()),
         SealedSecret::ProvisioningToken(client, _) => ("provisioning.reseal", format!("client/{client}")),
+        SealedSecret::HookSecret(name) | SealedSecret::HookHeader(name) => {
+            ("hook.reseal", format!("hook/{name}"))
+        }
         SealedSecret::MailPassword => ("mail-password.reseal", String::new()),
         SealedSecret::WebhookSecret(id)
         | SealedSecret::OldWebhookSecret(id)

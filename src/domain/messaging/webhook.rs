@@ -145,8 +145,7 @@ impl Webhook {
 
     /// The secrets that sign events at the time `now`, newest first.
     pub fn secrets(&self, now: Timestamp) -> impl Iterator<Item = &Sealed> {
-        let old = self.old_secrets.iter().filter(move |old| now < old.until);
-        std::iter::once(&self.secret).chain(old.map(|old| &old.secret))
+        list_secrets(&self.secret, &self.old_secrets, now)
     }
 }
 
@@ -366,13 +365,26 @@ fn delete(context: &mut Context<'_>, id: WebhookId) -> Result<Reply, Rejection> 
 fn replace_secret(context: &mut Context<'_>, id: WebhookId, secret: &Sealed) -> Result<Reply, Rejection> {
     let mut webhook = existing(context, id)?;
     let old = std::mem::replace(&mut webhook.secret, secret.clone());
-    // A user who loses the new secret creates another one, and the receiver still has the first: so several are kept.
-    webhook.old_secrets.retain(|old| context.at < old.until);
-    webhook.old_secrets.insert(0, OldSecret { secret: old, until: context.at.plus(SECRET_KEPT) });
-    webhook.old_secrets.truncate(MAX_OLD_SECRETS);
+    keep_old_secret(&mut webhook.old_secrets, old, context.at);
     webhook.updated_at = context.at;
     save(context, &webhook)?;
     Ok(Reply::Done)
+}
+
+/// A user who loses the new secret creates another one, and the receiver still has the first: so several are kept.
+pub(crate) fn keep_old_secret(kept: &mut Vec<OldSecret>, secret: Sealed, now: Timestamp) {
+    kept.retain(|old| now < old.until);
+    kept.insert(0, OldSecret { secret, until: now.plus(SECRET_KEPT) });
+    kept.truncate(MAX_OLD_SECRETS);
+}
+
+pub(crate) fn list_secrets<'s>(
+    current: &'s Sealed,
+    kept: &'s [OldSecret],
+    now: Timestamp,
+) -> impl Iterator<Item = &'s Sealed> {
+    let old = kept.iter().filter(move |old| now < old.until);
+    std::iter::once(current).chain(old.map(|old| &old.secret))
 }
 
 /// Checks names of actions, such as `user.create` or `user.*`.

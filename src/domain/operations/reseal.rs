@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::federation::{ProviderRef, provider};
+use crate::hook::{self, HookName};
 use crate::openid::client::ClientId;
 use crate::provisioning::{self, ProvisioningUrl};
 use crate::rows::{Table, Ungated, tables};
@@ -50,6 +51,10 @@ pub enum SealedSecret {
     SmsGatewaySecret,
     /// The bearer token with which this client is provisioned. It is bound to the URL.
     ProvisioningToken(ClientId, ProvisioningUrl),
+    /// A key that signs the requests of this hook: the current one, or an earlier one.
+    HookSecret(HookName),
+    /// The value of the custom header of this hook.
+    HookHeader(HookName),
 }
 
 /// A secret, as it was read and as it shall be stored.
@@ -92,6 +97,11 @@ pub fn list(rows: &dyn Read, account: AccountId) -> Result<Vec<(SealedSecret, Se
     for (key, header) in tables::WEBHOOK_HEADER.scan(rows, account, &[], None, usize::MAX)? {
         let id = uuid::Uuid::from_slice(&key).ok().map(WebhookId::new);
         found.extend(id.map(|id| (SealedSecret::WebhookHeader(id), header.value.value)));
+    }
+    for one in hook::list(rows, account)?.into_iter().map(|row| row.value) {
+        let secrets = one.old_secrets.into_iter().map(|old| old.secret).chain([one.secret]);
+        found.extend(secrets.map(|sealed| (SealedSecret::HookSecret(one.name.clone()), sealed)));
+        found.extend(one.header.map(|header| (SealedSecret::HookHeader(one.name), header.value)));
     }
     for (client, row) in provisioning::list(rows, account)? {
         found.push((SealedSecret::ProvisioningToken(client, row.value.url), row.value.token));
@@ -177,6 +187,13 @@ pub(crate) fn reseal(context: &mut Context<'_>, new: &Resealed) -> Result<Reply,
         SealedSecret::ProvisioningToken(client, _) => {
             return in_row(context, &tables::CLIENT_PROVISIONING, client.as_str().as_bytes(), |settings| {
                 replace(&mut settings.token, new)
+            });
+        }
+        SealedSecret::HookSecret(name) | SealedSecret::HookHeader(name) => {
+            return in_row(context, &tables::HOOK, name.as_str().as_bytes(), |one| {
+                let old = one.old_secrets.iter_mut().map(|old| &mut old.secret);
+                let header = one.header.as_mut().map(|header| &mut header.value);
+                old.chain([&mut one.secret]).chain(header).any(|sealed| replace(sealed, new))
             });
         }
         SealedSecret::HashKey(id) => {

@@ -381,6 +381,9 @@ pub fn sealed_in(row: &RestoredRow) -> Option<(String, Sealed)> {
     } else if tag == tables::WEBHOOK.tag() {
         let webhook = from_bytes::<Webhook>(&row.value).ok()?;
         return Some((format!("of webhook {}", webhook.id), webhook.secret));
+    } else if tag == tables::HOOK.tag() {
+        let hook = from_bytes::<crate::hook::Hook>(&row.value).ok()?;
+        return Some((format!("of hook {}", hook.name), hook.secret));
     } else if tag == tables::PROVIDER.tag() {
         let provider = from_bytes::<crate::federation::Provider>(&row.value).ok()?;
         return Some((format!("of identity provider {}", provider.id), provider.protocol.secret()?.clone()));

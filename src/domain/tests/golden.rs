@@ -22,6 +22,7 @@ mod export_rules;
 mod factors;
 pub(crate) mod federation;
 mod guards;
+pub(crate) mod hooks;
 mod imports;
 mod ldap;
 mod ldap_sources;
@@ -195,6 +196,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         access_reviews::commands().into_iter().map(Action::AccessReview).collect(),
         organizations::commands().into_iter().map(Action::Organization).collect(),
         themes::commands().into_iter().map(Action::Theme).collect(),
+        hooks::commands().into_iter().map(Action::Hook).collect(),
     ];
     actions.concat()
 }

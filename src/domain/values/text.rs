@@ -103,6 +103,14 @@ text!(
     "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
 );
 text!(
+    /// The name of a hook; case-sensitive.
+    HookName,
+    parse,
+    "hook",
+    is_plain_name,
+    "the name of a hook has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
+);
+text!(
     /// The name of a theme; case-sensitive.
     ThemeName,
     parse,

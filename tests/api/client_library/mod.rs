@@ -13,6 +13,7 @@ mod directories;
 mod effective_access;
 mod end_dates;
 mod governance;
+mod hooks;
 mod imports;
 mod katamari;
 mod mails;

@@ -50,6 +50,7 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
     warns(empty.apply(&export).await, "identity_providers.corp: has no `client_secret`");
     empty.must_match(&export).await;
     export["webhooks"]["https://hooks.stories.test/a"].as_object_mut().unwrap().remove("header");
+    export["hooks"]["terms"].as_object_mut().unwrap().remove("header");
     export.as_object_mut().unwrap().remove("provisioning");
     assert_eq!(empty.export().await, export);
 
@@ -62,7 +63,8 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
 
 /// Drops about half of the optional fields.
 fn thinned(runner: &mut TestRunner) -> Value {
-    const REQUIRED: [&str; 29] = [
+    const REQUIRED: [&str; 30] = [
+        "point",
         "files",
         "organizations",
         "ranges",

@@ -8,6 +8,7 @@ use conclave_ldap::ResultCode;
 use serde_json::{Value, json};
 use support::browser::Browser;
 use support::harness::{Account, NEW_PASSWORD, PASSWORD};
+use support::hooks::{PASS, Receiver};
 use support::ldap::Connection;
 use support::openid::{Application, CALLBACK, code_in};
 use support::themes;
@@ -176,6 +177,15 @@ impl Stage {
         (staff, format!("uid=ann,ou=people,{}", mail.json["ldap"]["base_dn"].as_str().unwrap()))
     }
 
+    /// One for each point, with the name of the point.
+    async fn add_hooks(&self, receiver: &Receiver) {
+        for point in ["registration", "sign_in", "token"] {
+            self.api("PUT", &format!("/hooks/{point}"), receiver.settings(point, point, &json!({})))
+                .await
+                .is(201);
+        }
+    }
+
     /// Makes ann a member of Acme, and returns her access token at an application that requires an organization.
     async fn sign_in_to_acme(&self, browser: &mut Browser) -> String {
         self.api("POST", "/organizations", json!({"slug": "acme", "name": "Acme"})).await.is(201);
@@ -288,6 +298,14 @@ impl<'s> Holder<'s> {
         open(&mut browser, &themes::path_of(&completed.json["continue_url"])).await.err()
     }
 
+    /// Whether the hosted pages send the browser to the callback of the wiki's proxy.
+    async fn gets_new_cookie(&mut self) -> bool {
+        let start = Site::of_wiki(&self.stage.client, &self.stage.account).open("/").await.is(302);
+        open(&mut self.browser, start.header("location").unwrap())
+            .await
+            .is_err_and(|url| url.starts_with(WIKI) && url.contains("code="))
+    }
+
     async fn find_open_ways(&mut self, node: usize) -> Vec<Way> {
         let mut open = Vec::new();
         for way in ALL {
@@ -304,11 +322,58 @@ impl<'s> Holder<'s> {
 
 #[tokio::test]
 async fn each_event_closes_its_ways_in_on_all_nodes_at_once() {
+    run_histories(false).await;
+}
+
+#[tokio::test]
+async fn hooks_that_always_continue_change_nothing() {
+    run_histories(true).await;
+}
+
+/// hydra#3244, zitadel#11095. What was issued before stays valid, and the API's own sign-in belongs to no application.
+#[tokio::test]
+async fn a_denying_hook_closes_every_new_way_in_on_all_nodes() {
+    const ISSUED: [Way; 6] = [ApiToken, AccessToken, OrganizationToken, ProxyCookie, ProviderToken, Bound];
+    let (mut stage, receiver) = (Stage::new(3).await, Receiver::open());
+    let (_, dn) = stage.furnish_account().await;
+    let mut ann = Holder::sign_in_everywhere(&stage, dn).await;
+    stage.add_hooks(&receiver).await;
+
+    receiver.deny("sign_in", "No.");
+    for node in 0..NODES {
+        let open = ann.find_open_ways(node).await;
+        assert!(
+            ALL.iter()
+                .all(|way| open.contains(way)
+                    == (ISSUED.contains(way) || [RefreshToken, Password].contains(way))),
+            "{open:?}"
+        );
+    }
+    assert!(!ann.gets_new_cookie().await);
+
+    receiver.respond_raw("sign_in", PASS);
+    assert!(ann.gets_new_cookie().await);
+    receiver.deny("token", "No.");
+    for node in 0..NODES {
+        let code = code_in(&open(&mut ann.browser, &stage.application.request(&[])).await.unwrap_err());
+        stage.application.redeem(node, &code).await.is(400);
+        assert!(
+            !ann.gets_in(Saml, node).await
+                && !ann.gets_in(RefreshToken, node).await
+                && !ann.gets_new_cookie().await
+        );
+    }
+}
+
+async fn run_histories(has_hooks: bool) {
     let mut stage = Stage::new(3).await;
     let mut surprises = Vec::new();
 
     for history in histories() {
         let (staff, dn) = stage.furnish_account().await;
+        if has_hooks {
+            stage.add_hooks(&Receiver::open()).await;
+        }
         let mut ann = Holder::sign_in_everywhere(&stage, dn).await;
         assert_eq!(ann.find_open_ways(0).await, ALL);
 

@@ -5,6 +5,7 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{invalid, label};
+use crate::domain::Label;
 use crate::domain::openid::mapping::{Destination, Mapping, OrganizationField, Source};
 use crate::fields::AsciiWord;
 use crate::http::problem::Problem;
@@ -114,6 +115,9 @@ pub(in crate::native) fn source_name(source: &Source) -> Option<String> {
     if let Source::Attribute(key) = source {
         return Some(format!("attributes.{key}"));
     }
+    if let Source::Hook(key) = source {
+        return Some(format!("hook.{key}"));
+    }
     if let Source::Organization(field) = source {
         return Some(field.name());
     }
@@ -129,8 +133,14 @@ pub(in crate::native) fn source(from: &str, field: &str) -> Result<Source, Probl
     found.ok_or_else(|| invalid(field, &format!("`from` must be one of {names}, or attributes.KEY")))
 }
 
-/// Like [`source`], for claims and SAML attributes. They belong to a sign-in, which may have an organization.
+/// Like [`source`], for claims and SAML attributes. They belong to a sign-in, which may have an organization and hooks.
 pub(super) fn sign_in_source(from: &str, field: &str) -> Result<Source, Problem> {
+    if let Some(key) = from.strip_prefix("hook.") {
+        let key = Label::parse(key).ok().filter(|_| !key.is_empty());
+        return key
+            .map(Source::Hook)
+            .ok_or_else(|| invalid(field, "after `hook.`, `from` must have the key of a value"));
+    }
     if !from.starts_with("organization.") {
         return source(from, field);
     }

@@ -7,6 +7,7 @@ mod email_templates;
 mod grants;
 mod group_requests;
 pub(super) mod groups;
+mod hooks;
 mod networks;
 mod password_source;
 mod providers;
@@ -21,7 +22,7 @@ mod webhooks;
 use super::kind::Kind;
 
 /// Each kind follows those that it refers to.
-pub(super) const KINDS: [&dyn Kind; 16] = [
+pub(super) const KINDS: [&dyn Kind; 17] = [
     &roles::Roles,
     &groups::Groups,
     &service_accounts::ServiceAccounts,
@@ -31,6 +32,7 @@ pub(super) const KINDS: [&dyn Kind; 16] = [
     &providers::Providers,
     &directories::Directories,
     &webhooks::Webhooks,
+    &hooks::Hooks,
     &email_templates::EmailTemplates,
     &sms::Sms,
     &password_source::PasswordSource,

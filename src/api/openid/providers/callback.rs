@@ -124,7 +124,7 @@ impl Return {
     }
 
     async fn sign_in(&self, visit: Visit<'_>, pending: PendingRequest, assertion: Assertion) -> Answer {
-        let (app, account, request) = (&visit.api.app, visit.account, visit.call.request_once());
+        let (app, account, request) = (&visit.api.app, visit.account, visit.request_once()?);
         let (terms, proof) =
             (browser_terms(&visit, &pending, false), (&assertion, wanted(&pending, &assertion)));
         let opening =

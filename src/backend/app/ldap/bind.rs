@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use super::Error;
 use super::tree::{Name, Person, Tree};
 use crate::app::admit::Left;
+use crate::app::hooks::{self, Flow, HookCase};
 use crate::app::sign_in::{Goal, Who};
 use crate::app::sign_in_failures::detail;
 use crate::app::{App, Done, Failure, Request};
@@ -21,6 +22,7 @@ use crate::auth::token;
 use crate::domain::access_policy::{self, Circumstances, Violation};
 use crate::domain::audit::{Observation, Trail};
 use crate::domain::credential::Basis;
+use crate::domain::hook::Point;
 use crate::domain::ldap::LdapCommand;
 use crate::domain::ldap::app_password::{self, AppPassword};
 use crate::domain::ldap::bind::{self, PasswordBind, PasswordState};
@@ -48,6 +50,7 @@ pub(super) struct Bound {
     credential: Credential,
 }
 
+#[derive(Clone)]
 enum Credential {
     Secret(ClientSecretId),
     AppPassword(UserId, AppPasswordId),
@@ -108,7 +111,7 @@ impl App {
             tree.as_ref().zip(usage).map(|(tree, usage)| usage.verdict(&tree.rows, tree.account));
         let violation = by_policies.transpose()?.and_then(|verdict| verdict.violation);
 
-        let verdict = match random.transpose()?.flatten() {
+        let mut verdict = match random.transpose()?.flatten() {
             Some(credential) => Ok(credential),
             None if self.ldap.throttle.is_blocked(peer) => {
                 self.counts.limited(Gate::Bind.name());
@@ -123,6 +126,16 @@ impl App {
             }
             None => self.try_own_password(named, tree.as_ref(), &target, (dn, password), &request).await?,
         };
+        if let (Some(tree), Ok(credential)) = (&tree, &verdict) {
+            let hooks = self.run_bind_hooks(tree, credential, peer, deadline).await;
+            if let Err(Failure::DeniedByHook(message)) = &hooks {
+                self.record_bind(tree, &target, &Err(detail::DENIED_BY_HOOK), None, peer);
+                return Err(Error::new(ResultCode::INVALID_CREDENTIALS, message.clone()));
+            }
+            if !hooks? {
+                verdict = Err(detail::NOT_ADMITTED);
+            }
+        }
         if let Some(tree) = &tree {
             self.record_bind(tree, &target, &verdict, violation.as_ref(), peer);
             if let Some(usage) = usage.filter(|_| verdict.is_ok()) {
@@ -140,6 +153,44 @@ impl App {
             reader_dn(&tree.base)
         };
         Ok(Bound { dn, account: tree.account, client: tree.client, credential })
+    }
+
+    /// Runs the `sign_in` hooks for a user. Returns whether the credential is still valid afterwards.
+    async fn run_bind_hooks(
+        &self,
+        tree: &Tree,
+        credential: &Credential,
+        peer: IpAddr,
+        deadline: Instant,
+    ) -> Result<bool, Failure> {
+        let (user, assurance) = match credential {
+            Credential::Secret(_) => return Ok(true),
+            Credential::Password(user, _) => (*user, Assurance::Password),
+            Credential::AppPassword(user, id) => {
+                let Some(found) = app_password::find(&tree.rows, tree.account, *user, *id)? else {
+                    return Ok(false);
+                };
+                (*user, found.current_assurance(&tree.rows, tree.account, *user)?)
+            }
+        };
+
+        let case = HookCase::new(
+            Flow::Ldap,
+            Some(&tree.client),
+            hooks::Who::Principal(Principal::User(user), Some(assurance)),
+        );
+        let request = Request::once(deadline, origin_of(peer)).sent_from(Some(peer));
+        if !self.run_hooks(&tree.rows, tree.account, Point::SignIn, &case, &request).await?.has_waited {
+            return Ok(true);
+        }
+
+        let bound = Bound {
+            dn: String::new(),
+            account: tree.account,
+            client: tree.client.clone(),
+            credential: credential.clone(),
+        };
+        Ok(bound.tree(self, self.view(Consistency::Linearizable, deadline).await?)?.is_some())
     }
 
     /// `named` is the account in the DN. The hash takes its turn even without a tree, or the wait would show whether there is one.

@@ -30,7 +30,7 @@ use crate::domain::openid::mapping::Destination;
 use crate::domain::openid::session as client_session;
 use crate::domain::openid::{OpenIdCommand, legacy_id, requested_claims};
 use crate::domain::session::{self, Live, TokenProfile};
-use crate::domain::{AccountId, Action, Label, Permission, Principal, Rejection, SessionId, Timestamp};
+use crate::domain::{AccountId, Action, Label, Permission, Rejection, SessionId, Timestamp};
 
 /// The claims that are read from an ID token which a client sends back.
 #[derive(Clone, Debug, Deserialize)]
@@ -122,7 +122,8 @@ impl App {
             self.find_client(view, account, &token.claims.client_id)?.ok_or(Rejection::Unauthenticated)?;
         let session = &token.live.session;
         let membership = Membership::of_session(view, account, session, self.now(view))?;
-        userinfo_of(view, account, &client, (&session.principal, membership.as_ref()), &token.claims)
+        let subject = Subject::new(view, account, &session.principal, membership.as_ref());
+        userinfo_of(subject, &client, membership.as_ref(), &token.claims)
     }
 
     /// The introspection of a token (RFC 7662). A token is inactive for a client unless it is the client's own, or for an API
@@ -339,16 +340,15 @@ fn is_audience(
 
 /// The response of `userinfo` for an access token. It also has the mapped claims that were too large for their token.
 pub(super) fn userinfo_of(
-    view: &View,
-    account: AccountId,
+    subject: Subject<'_>,
     client: &KnownClient,
-    (principal, membership): (&Principal, Option<&Membership>),
+    membership: Option<&Membership>,
     access: &AccessClaims,
 ) -> Result<Value, Failure> {
+    let Subject { view, account, principal, .. } = subject;
     let mut told = claims::of(view, account, &client.row.id, principal, &access.scope)?;
     let names = requested_claims::of(view, account, access.sid)?.userinfo;
     told.extend(release(view, account, client, principal, &names)?);
-    let subject = Subject::new(view, account, principal, membership);
     let of_id_token = subject.mapped(&client.row.id, Destination::IdToken, access, membership)?;
     let may_be_omitted = of_id_token.may_exceed_id_token(&told, access);
 

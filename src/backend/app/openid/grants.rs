@@ -26,7 +26,7 @@ use crate::domain::openid::session::{CODE_LIFETIME, ClientSession, Redemption};
 use crate::domain::openid::{profile, realm};
 use crate::domain::organization::Opening;
 use crate::domain::session::{self, NewRefresh, Refresh, Session};
-use crate::domain::{AccountId, Action, Label, Rejection, level};
+use crate::domain::{AccountId, Action, Label, Rejection, hook, level};
 use crate::secret::Secret;
 
 /// What an application presents to get tokens.
@@ -74,6 +74,7 @@ pub(super) struct Sought<'r> {
 
 /// The data that the first tokens take from the request.
 struct Answered {
+    grant: GrantType,
     /// The address to which the browser brought the code.
     redirect_uri: Option<RedirectUri>,
     refresh: Option<Secret<String>>,
@@ -151,13 +152,17 @@ impl App {
     }
 
     /// The client, if a leased view is enough to redeem its code. Such a view may not know at which of two issuers the
-    /// browser has last signed in, which logout tokens must name.
+    /// browser has last signed in, which logout tokens must name. It may also lack the browser's session, which hooks are told about.
     pub fn find_leased_redeemer(
         &self,
         view: &View,
         account: AccountId,
         proof: &ClientProof,
     ) -> Result<Option<KnownClient>, Failure> {
+        if hook::has_any(view, account) {
+            return Ok(None);
+        }
+
         let has_one_issuer = realm::issuer_of(view, account)?.is_none();
         let client = self.find_proven_client(view, account, proof)?;
         Ok(client.filter(|client| has_one_issuer || client.row.notice_uri.is_none()))
@@ -275,6 +280,7 @@ impl App {
         let refresh = may_refresh(client).then(|| Mint::random().refresh_token()).transpose()?;
         let redirect_uri = RedirectUri::try_from(code.redirect_uri).ok();
         let answered = Answered {
+            grant: GrantType::AuthorizationCode,
             redirect_uri,
             refresh,
             nonce: code.nonce,
@@ -297,7 +303,7 @@ impl App {
         answered: Answered,
         request: &Request,
     ) -> Outcome {
-        let Answered { redirect_uri, refresh: token, nonce, narrower, key, claims } = answered;
+        let Answered { grant, redirect_uri, refresh: token, nonce, narrower, key, claims } = answered;
         if key.is_some() && api_scope::is_granted(view, account, client, &allowed.scopes)? {
             return Ok(Err(NO_DPOP));
         }
@@ -321,6 +327,17 @@ impl App {
             },
             access,
         };
+        if !Box::pin(self.run_hooks_of_redemption(
+            view,
+            account,
+            (&redemption, grant),
+            (allowed.organization, narrower.as_ref()),
+            request,
+        ))
+        .await?
+        {
+            return Ok(Err(BAD_CODE));
+        }
         Box::pin(self.note_issuer(view, account, client, &redemption, request)).await?;
         Box::pin(self.note_claims(account, claims, &redemption, request)).await?;
         let action = Opening::Code(redemption).into_action(allowed.organization);
@@ -343,6 +360,7 @@ impl App {
             scopes_omitted: false,
             key,
             moved_to: None,
+            sample_values: None,
         };
         self.openid_tokens(&done.view, account, given, done.at).map(Ok)
     }
@@ -383,6 +401,9 @@ impl App {
             Ok(narrower) => narrower,
             Err(error) => return Ok(Err(error)),
         };
+        let refreshing =
+            self.run_hooks_of_refresh(view, account, (&own, &session, token), narrower.as_ref(), request);
+        let view = &Box::pin(refreshing).await?;
         let view = &self.ensure_status_entry(view, account, &session, request).await?;
         if session.refresh == Refresh::Fixed {
             let now = self.now(view);
@@ -403,6 +424,7 @@ impl App {
                 scopes_omitted: false,
                 key: sought.key,
                 moved_to: None,
+                sample_values: None,
             };
             return self.openid_tokens(&view, account, given, now).map(Ok);
         }
@@ -428,6 +450,7 @@ impl App {
             scopes_omitted: false,
             key: sought.key,
             moved_to: (client.row.client_type == ClientType::Public).then_some([request.address; 2]),
+            sample_values: None,
         };
         self.openid_tokens(&done.view, account, given, done.at).map(Ok)
     }
@@ -464,6 +487,7 @@ impl App {
         let mut mint = self.repeatable(account, code)?;
         let refresh = may_refresh(client).then(|| mint.refresh_token()).transpose()?;
         let answered = Answered {
+            grant: GrantType::DeviceCode,
             redirect_uri: None,
             refresh,
             nonce: None,

@@ -40,7 +40,7 @@ impl Lists {
         client: &Client,
         max_roles: usize,
     ) -> Result<Self, Failure> {
-        let Subject { view, account, principal, is_confined } = subject;
+        let Subject { view, account, principal, is_confined, .. } = subject;
         let has = |scope: &str| scopes.split(' ').any(|given| given == scope);
         let groups_claim = client.groups_claim;
         let roles = if !is_confined && (has("roles") || has("groups")) {

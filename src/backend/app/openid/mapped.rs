@@ -15,7 +15,7 @@ use crate::domain::group::nested;
 use crate::domain::openid::client::ClientId;
 use crate::domain::openid::mapping::{self, Destination, MAX_BYTES, Mapping, Source};
 use crate::domain::user::{self, User, attributes};
-use crate::domain::{AccountId, Principal, Rejection, effective};
+use crate::domain::{AccountId, Principal, Rejection, SessionId, effective, hook};
 
 /// The principal that a token is about.
 #[derive(Clone, Copy)]
@@ -25,6 +25,8 @@ pub(in crate::app) struct Subject<'s> {
     pub(in crate::app) principal: &'s Principal,
     /// Whoever runs an organization's provider can get tokens for its users. So these have none of the account's roles and groups.
     pub(in crate::app) is_confined: bool,
+    /// In a preview, these stand for the values of all hooks.
+    pub(in crate::app) sample_values: Option<&'s Map<String, Value>>,
 }
 
 /// The mapped claims for one destination.
@@ -47,7 +49,17 @@ impl<'s> Subject<'s> {
         principal: &'s Principal,
         membership: Option<&Membership>,
     ) -> Self {
-        Self { view, account, principal, is_confined: membership.is_some_and(|own| own.is_confined) }
+        Self {
+            view,
+            account,
+            principal,
+            is_confined: membership.is_some_and(|own| own.is_confined),
+            sample_values: None,
+        }
+    }
+
+    pub(super) const fn with_sample_values(self, sample_values: Option<&'s Map<String, Value>>) -> Self {
+        Self { sample_values, ..self }
     }
 
     /// The claims that a client has mapped for itself. `access` is the access token that is issued with them.
@@ -89,8 +101,8 @@ impl<'s> Subject<'s> {
             let (is_list, values) = by_name.entry(entry.name.as_str()).or_default();
             *is_list |= entry.is_list;
             if self.meets_conditions(entry)? {
-                let value = if let Source::Organization(field) = &entry.source {
-                    membership.and_then(|own| own.value(field))
+                let value = if entry.source.is_of_session() {
+                    self.find_session_value(client, &entry.source, (access.sid, membership))?
                 } else {
                     self.value(client, &entry.source, access.amr.as_deref())?
                 };
@@ -106,7 +118,7 @@ impl<'s> Subject<'s> {
     }
 
     fn meets_conditions(&self, entry: &Mapping) -> Result<bool, Rejection> {
-        let Self { view, account, principal, is_confined } = *self;
+        let Self { view, account, principal, is_confined, .. } = *self;
         if is_confined {
             return Ok(entry.if_group.is_none() && entry.if_role.is_none());
         }
@@ -127,7 +139,7 @@ impl<'s> Subject<'s> {
         source: &Source,
         amr: Option<&[String]>,
     ) -> Result<Option<Value>, Failure> {
-        let Self { view, account, principal, is_confined } = *self;
+        let Self { view, account, principal, is_confined, .. } = *self;
         Ok(match source {
             Source::Value(json) => Some(parse(json)?),
             Source::Attribute(key) => {
@@ -149,9 +161,32 @@ impl<'s> Subject<'s> {
                 Some(effective::roles_of(view, account, principal)?.iter().map(ToString::to_string).collect())
             }
             Source::Amr => amr.map(Value::from),
-            // Only a session has one: see `Membership::value`.
-            Source::Organization(_) => None,
+            // Only a session has one: see `find_session_value`.
+            Source::Organization(_) | Source::Hook(_) => None,
         })
+    }
+
+    /// The value of a source that only a session has. Among the client's own hooks, the first that has one wins.
+    pub(in crate::app) fn find_session_value(
+        &self,
+        client: &ClientId,
+        source: &Source,
+        (session, membership): (SessionId, Option<&Membership>),
+    ) -> Result<Option<Value>, Rejection> {
+        if let Source::Organization(field) = source {
+            return Ok(membership.and_then(|own| own.value(field)));
+        }
+        let Source::Hook(key) = source else { return Ok(None) };
+        if let Some(samples) = self.sample_values {
+            return Ok(samples.get(key.as_str()).cloned());
+        }
+
+        for json in hook::values::list_for(self.view, self.account, session, client)? {
+            if let Some(value) = parse(&json)?.get(key.as_str()).filter(|value| !value.is_null()) {
+                return Ok(Some(value.clone()));
+            }
+        }
+        Ok(None)
     }
 
     /// A field of the user. A service account has none.

@@ -16,6 +16,7 @@ pub mod device;
 mod documents;
 mod dynamic_id;
 pub mod grants;
+mod hooks;
 pub(super) mod jose;
 pub mod jwt_refresh;
 mod keycloak;

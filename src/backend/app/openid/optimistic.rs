@@ -8,7 +8,7 @@
 //! consumes an assertion. A retry finds its own session, so the cluster need not remember the request.
 //!
 //! This path never rejects a request, counts against no limit and records no failure. Whatever it does not grant, [`App::grant_tokens`] decides.
-//! That includes clients with a weak imported secret, and read sets that are too large for a command.
+//! That includes clients with a weak imported secret or with hooks, and read sets that are too large for a command.
 
 use conclave_cluster::state::{Recorder, View};
 
@@ -17,6 +17,7 @@ use super::grants::{Sought, Wanted};
 use super::programs::ProgramPlan;
 use super::proof::VerifiedProof;
 use super::token::{OpenIdTokens, TokenInput};
+use crate::app::hooks::has_token_hooks;
 use crate::app::{App, Failure, Request};
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::optimistic::OptimisticProgram;
@@ -109,6 +110,11 @@ impl App {
         else {
             return Ok(None);
         };
+
+        // No hook may be called for a client that only stale rows know.
+        if has_token_hooks(view, account, &program.client, &program.resources)? {
+            return Ok(None);
+        }
 
         let reads = recorder.take_reads();
         let Some(reads) = ReadSet::new(local, local.revision(), account, reads.keys, reads.prefixes) else {

@@ -7,8 +7,11 @@ use uuid::Uuid;
 use super::access::userinfo_of;
 use super::api_scope;
 use super::clients::KnownClient;
+use super::lists::json_bytes;
+use super::mapped::Subject;
 use super::request::{Granted, OAuthError};
 use super::token::{ACCESS_LIFETIME, TokenInput, id_claims};
+use crate::app::hooks::MAX_VALUES_BYTES;
 use crate::app::permit::{ReadClients, ReadUsers};
 use crate::app::{App, Failure, Permit, status_lists};
 use crate::domain::openid::claimed::ClaimedGrants;
@@ -25,6 +28,8 @@ pub struct PreviewRequest<'r> {
     pub user: UserId,
     pub scope: Option<&'r str>,
     pub resource: Option<&'r str>,
+    /// In place of what `token` hooks would supply.
+    pub hook_values: &'r Map<String, Value>,
 }
 
 /// The claims after a sign-in with a password.
@@ -49,6 +54,10 @@ impl App {
         client: Client,
         request: PreviewRequest<'_>,
     ) -> Result<Preview, Failure> {
+        if json_bytes(request.hook_values) > MAX_VALUES_BYTES {
+            return Err(Rejection::invalid("hook_values", "must have at most 2 KiB as JSON").into());
+        }
+
         let (view, account) = (permit.rows(), permit.account());
         let client = KnownClient {
             name: client.id.to_string(),
@@ -72,6 +81,7 @@ impl App {
             narrower: None,
             scopes_omitted: false,
             moved_to: None,
+            sample_values: Some(request.hook_values),
         };
         let is_api_session = api_scope::is_granted(view, account, &client, &own.scopes)?;
         let mut draft = self.draft_tokens(view, account, &given, &own, is_api_session, now)?;
@@ -80,11 +90,10 @@ impl App {
             draft.access.status = Some(status_lists::claim(view, account, Issuer::OpenId, entry)?);
         }
         let (id_token, userinfo) = if draft.has_id_token {
+            let subject =
+                Subject::new(view, account, &session.principal, None).with_sample_values(given.sample_values);
             let id_token = id_claims(view, account, &given, &own, &mut draft, "")?;
-            (
-                Some(id_token),
-                Some(userinfo_of(view, account, &client, (&session.principal, None), &draft.access)?),
-            )
+            (Some(id_token), Some(userinfo_of(subject, &client, None, &draft.access)?))
         } else {
             (None, None)
         };

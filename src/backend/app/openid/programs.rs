@@ -136,6 +136,8 @@ impl App {
         }
         let key = program.key.clone();
         let acts_as = client.row.acts_as.filter(|_| program.subject.is_none());
+        Box::pin(self.run_hooks_of_program(view, account, &program, acts_as, request)).await?;
+
         let command = match client.workload.clone() {
             Some(workload) => OpenIdCommand::OpenWorkload { program, workload },
             None => OpenIdCommand::OpenProgram(program),

@@ -173,6 +173,8 @@ pub(super) struct TokenInput<'g> {
     pub(super) scopes_omitted: bool,
     /// What access policies judge in place of the addresses of the session.
     pub(super) moved_to: Option<Addresses>,
+    /// See [`Subject::sample_values`].
+    pub(super) sample_values: Option<&'g Map<String, Value>>,
 }
 
 impl<'g> TokenInput<'g> {
@@ -192,6 +194,7 @@ impl<'g> TokenInput<'g> {
             narrower: None,
             scopes_omitted,
             moved_to: None,
+            sample_values: None,
         }
     }
 }
@@ -274,7 +277,8 @@ impl App {
         )?;
         let has = |wanted: &str| scopes.iter().any(|scope| scope == wanted);
         let is_user = matches!(session.principal, Principal::User(_));
-        let subject = Subject::new(view, account, &session.principal, membership.as_ref());
+        let subject = Subject::new(view, account, &session.principal, membership.as_ref())
+            .with_sample_values(given.sample_values);
         let scope = scopes.join(" ");
         let keycloak =
             Keycloak::of(subject, &client.row.id, &scope)?.filter(|_| resources.is_empty() && !is_for_api);
@@ -400,7 +404,8 @@ pub(super) fn id_claims(
     told.extend(of_token.as_object().cloned().unwrap_or_default());
     told.extend(draft.membership.iter().flat_map(Membership::claims));
     told.extend(given.nonce.clone().map(|nonce| ("nonce".to_owned(), Value::from(nonce))));
-    let subject = Subject::new(view, account, &session.principal, draft.membership.as_ref());
+    let subject = Subject::new(view, account, &session.principal, draft.membership.as_ref())
+        .with_sample_values(given.sample_values);
     let keycloak = Keycloak::of(subject, &client.row.id, &access.scope)?;
     if let Some(keycloak) = &keycloak {
         keycloak.begin_id_token(&mut told, access);

@@ -26,7 +26,7 @@ pub(in crate::app) struct Message {
     pub(in crate::app) url: String,
     /// The names are in lower case.
     pub(in crate::app) headers: Vec<(&'static str, String)>,
-    /// A header with a secret. A receiver may echo it, so the body of its response is discarded.
+    /// A header with a secret. A receiver may echo it, so the body of its response must not be shown.
     pub(in crate::app) credential: Option<(HeaderName, HeaderValue)>,
     pub(in crate::app) json: Bytes,
 }
@@ -52,6 +52,28 @@ pub(in crate::app) struct Line(Option<(Authority, SendRequest<Full<Bytes>>)>);
 /// The maximum number of bytes that are read of the response to a [`Message`].
 const MOST: usize = 64 * 1024;
 
+impl Message {
+    fn into_request(self, max_bytes: usize, is_idempotent: bool) -> io::Result<LineRequest> {
+        let Self { account, url, headers: own, credential, json } = self;
+
+        let mut headers = HeaderMap::new();
+        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        for (name, value) in own {
+            let value = HeaderValue::from_bytes(value.as_bytes()).map_err(io::Error::other)?;
+            headers.insert(HeaderName::from_static(name), value);
+        }
+        headers.extend(credential);
+
+        Ok(LineRequest { account, method: Method::POST, url, headers, body: json, max_bytes, is_idempotent })
+    }
+}
+
+impl Line {
+    pub(in crate::app) const fn is_open(&self) -> bool {
+        self.0.is_some()
+    }
+}
+
 impl Outbound {
     /// Sends a message. Of a long response, only the beginning is read.
     pub(in crate::app) async fn post_json(
@@ -60,26 +82,20 @@ impl Outbound {
         message: Message,
         within: Duration,
     ) -> Result<Fetched, NotFetched> {
-        let mut headers = HeaderMap::new();
-        headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        for (name, value) in message.headers {
-            let value = HeaderValue::from_bytes(value.as_bytes()).map_err(io::Error::other)?;
-            headers.insert(HeaderName::from_static(name), value);
-        }
         let has_credential = message.credential.is_some();
-        headers.extend(message.credential);
-
-        let request = LineRequest {
-            account: message.account,
-            method: Method::POST,
-            url: message.url,
-            headers,
-            body: message.json,
-            max_bytes: MOST,
-            is_idempotent: false,
-        };
-        let (response, _) = self.send_on(line, request, within).await?;
+        let (response, _) = self.send_on(line, message.into_request(MOST, false)?, within).await?;
         Ok(if has_credential { Fetched { body: Bytes::new(), ..response } } else { response })
+    }
+
+    /// Sends a message that may be repeated, for its response.
+    pub(in crate::app) async fn ask_json(
+        &self,
+        line: &mut Line,
+        message: Message,
+        max_bytes: usize,
+        within: Duration,
+    ) -> Result<(Fetched, Extent), NotFetched> {
+        self.send_on(line, message.into_request(max_bytes, true)?, within).await
     }
 
     /// Sends a request over the line's connection, or over a new one. Redirects are returned, not followed.

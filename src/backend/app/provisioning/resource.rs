@@ -94,8 +94,13 @@ impl Template {
             return Ok(true);
         }
 
-        let subject =
-            Subject { view, account: self.account, principal: &Principal::User(user), is_confined: false };
+        let subject = Subject {
+            view,
+            account: self.account,
+            principal: &Principal::User(user),
+            is_confined: false,
+            sample_values: None,
+        };
         let email = subject.value(&self.client, &Source::Email, None)?;
         let id = user.to_string();
         // Without a username, the login is the email address or the ID.
@@ -111,8 +116,13 @@ impl Template {
     }
 
     fn read_values(&self, view: &View, user: UserId) -> Result<BTreeMap<Field, Option<String>>, Failure> {
-        let subject =
-            Subject { view, account: self.account, principal: &Principal::User(user), is_confined: false };
+        let subject = Subject {
+            view,
+            account: self.account,
+            principal: &Principal::User(user),
+            is_confined: false,
+            sample_values: None,
+        };
         let mut values = BTreeMap::new();
         for (field, source) in &self.sources {
             let value = subject.value(&self.client, source, None)?;

@@ -7,6 +7,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{ServiceProvider, format_uri, new_id, parse, unsigned};
+use crate::app::hooks::{Flow, HookCase, Who};
 use crate::app::openid::assurance::{Assurance, methods};
 use crate::app::openid::mapped::Subject;
 use crate::app::openid::membership::Membership;
@@ -19,7 +20,6 @@ use crate::domain::GroupId;
 use crate::domain::access_policy::sessions::terms_of;
 use crate::domain::group::nested;
 use crate::domain::openid::client::ClientId;
-use crate::domain::openid::mapping::Source;
 use crate::domain::openid::redirect::RedirectUri;
 use crate::domain::openid::session::{self as client_session, Factor};
 use crate::domain::organization::Opening;
@@ -61,7 +61,7 @@ impl ServiceProvider {
         &self,
         view: &View,
         principal: &Principal,
-        factors: &[Factor],
+        (session, factors): (SessionId, &[Factor]),
         membership: Option<&Membership>,
     ) -> Result<Vec<Attribute>, Failure> {
         let subject = Subject::new(view, self.account, principal, membership);
@@ -69,8 +69,8 @@ impl ServiceProvider {
         let mut attributes = Vec::new();
         for entry in &self.settings.attributes {
             if entry.if_group.is_none_or(|id| !subject.is_confined && groups.contains(id)) {
-                let value = if let Source::Organization(field) = &entry.source {
-                    membership.and_then(|own| own.value(field))
+                let value = if entry.source.is_of_session() {
+                    subject.find_session_value(&self.client.id, &entry.source, (session, membership))?
                 } else {
                     subject.saml_value(&self.client.id, &entry.source, Some(&amr))?
                 };
@@ -111,6 +111,7 @@ impl App {
     /// [`Rejection::BadCredentials`] if the session, the user's access or the ACS URL has just been removed.
     pub async fn saml_sign_in(
         &self,
+        view: &View,
         application: &ServiceProvider,
         authorization: &AuthorizationRequest,
         (browser, organization): (&Session, Option<GroupId>),
@@ -128,6 +129,16 @@ impl App {
             acs_url: RedirectUri::try_from(authorization.to.uri.clone())?,
             scopes: authorization.scopes.clone(),
         };
+
+        let case = HookCase {
+            organization,
+            scopes: &authorization.scopes,
+            ..HookCase::new(Flow::Saml, Some(client), Who::Session(browser))
+        };
+        // Only the assertion reads the values.
+        let expires_at = self.now(view).plus(client_session::CODE_LIFETIME);
+        self.run_token_hooks(view, account, &case, (sign_in.index.session, expires_at), request).await?;
+
         let action = Opening::Saml(sign_in.clone()).into_action(organization);
         let done = self.execute_as_system_for(account, action, request).await?;
         let application =
@@ -169,7 +180,12 @@ impl App {
             authn_context: class.ok_or(Rejection::BadCredentials)?,
             session_index: &stored.index.to_string(),
             session_not_on_or_after: Some(Time(ahead.date(ends_at).0)),
-            attributes: &application.attributes(view, &session.principal, &factors, membership.as_ref())?,
+            attributes: &application.attributes(
+                view,
+                &session.principal,
+                (session.id, &factors),
+                membership.as_ref(),
+            )?,
         };
         let sign = match application.settings.signs {
             SignedPart::Both => Sign::Both,
@@ -211,8 +227,12 @@ impl App {
         let (settings, now) = (&application.settings, self.saml_now(view));
         let name_id = application.sample_name_id(view, &principal)?.map(|name_id| name_id.value);
         let name_id_format = format_uri(settings.name_id);
-        let attributes =
-            merge_attributes(&application.attributes(view, &principal, &[Factor::Password], None)?);
+        let attributes = merge_attributes(&application.attributes(
+            view,
+            &principal,
+            (SessionId::new(Uuid::nil()), &[Factor::Password]),
+            None,
+        )?);
         let response = Response {
             header: Header { id: "_response", issuer: &application.issuer, now },
             acs_url: settings.acs_urls.first().map_or_default(RedirectUri::as_str),

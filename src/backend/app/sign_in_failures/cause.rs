@@ -2,6 +2,7 @@
 
 use crate::domain::access_policy::report::{PolicyDetail, REPORTED};
 use crate::domain::directory::ldap::Restriction;
+use crate::domain::hook;
 use crate::domain::lockout::Why;
 use crate::domain::sign_in::failures::WRONG_CODE;
 
@@ -19,6 +20,7 @@ pub(in crate::app) mod detail {
     pub(in crate::app) const BAD_APP_PASSWORD: &str = "wrong or expired app password";
     pub(in crate::app) const NEEDS_APP_PASSWORD: &str = "requires an app password";
     pub(in crate::app) const MFA_NEEDS_APP_PASSWORD: &str = "needs MFA, so requires an app password";
+    pub(in crate::app) const DENIED_BY_HOOK: &str = "denied by a hook";
     pub(in crate::app) const SESSION_EXPIRED: &str = "session expired";
     pub(in crate::app) const SESSION_ENDED: &str = "session ended";
     /// Followed by the client that sent the request, if the rule of another one has denied it.
@@ -31,7 +33,7 @@ pub(in crate::app) mod detail {
 
 /// The detail, the code and the sentence, in which `{}` is the application.
 #[rustfmt::skip]
-const CAUSES: [(&str, &str, &str); 26] = [
+const CAUSES: [(&str, &str, &str); 27] = [
     (detail::NOT_ADMITTED, "not_allowed", "Not in any group or role that {} allows."),
     ("requires aal2", "mfa_required", "MFA is required for {}, and the user has not used it."),
     ("requires phr", "passkey_required", "A passkey is required for {}, and the user has not used one."),
@@ -57,6 +59,7 @@ const CAUSES: [(&str, &str, &str); 26] = [
     (detail::BAD_APP_PASSWORD, "wrong_app_password", "The app password is wrong, revoked or paused."),
     (detail::NEEDS_APP_PASSWORD, "app_password_required", "An app password is required for {}."),
     (detail::MFA_NEEDS_APP_PASSWORD, "app_password_required", "The user needs MFA, so an app password is required for {}."),
+    (detail::DENIED_BY_HOOK, "denied_by_hook", "A hook has denied the bind."),
     (detail::SESSION_EXPIRED, "session_expired", "A token refresh failed: the session has expired."),
     (detail::SESSION_ENDED, "session_ended", "A token refresh failed: the session was signed out, revoked or idle."),
 ];
@@ -96,6 +99,16 @@ fn of_policy(event: &str, detail: PolicyDetail<'_>, application: &str) -> (&'sta
         ("policy_report", format!("Allowed for now. Once enforced, the {sentence}"))
     } else {
         ("denied_by_policy", format!("The {sentence}"))
+    }
+}
+
+/// The detail is the hook's message, or why it has failed.
+pub(super) fn of_hook(event: &str, name: &str, detail: &str) -> (&'static str, String) {
+    let reason = if detail.is_empty() { ".".to_owned() } else { format!(": {detail}") };
+    match event {
+        hook::DENIED => ("denied_by_hook", format!("Denied by the hook {name}{reason}")),
+        hook::FAILED => ("hook_failed", format!("The hook {name} has failed{reason}.")),
+        _ => ("hook_report", format!("Allowed for now. The report-only hook {name} has {detail}")),
     }
 }
 

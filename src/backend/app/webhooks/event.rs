@@ -1,8 +1,5 @@
-//! Formats events as signed JSON, as Standard Webhooks 1.0 specifies.
+//! Formats events as JSON, as Standard Webhooks 1.0 recommends.
 
-use aws_lc_rs::hmac;
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use conclave_cluster::state::View;
 use serde_json::{Value, json};
 
@@ -13,8 +10,7 @@ use crate::app::{App, Failure};
 use crate::clock::{LogTime, rfc3339};
 use crate::domain::audit::AuditRecord;
 use crate::domain::webhook::{self, Options, Webhook};
-use crate::domain::{AccountId, Rejection, Sealed, Timestamp};
-use crate::secret::Secret;
+use crate::domain::{AccountId, Rejection, Timestamp};
 
 /// An event for a receiver.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -112,66 +108,17 @@ impl App {
             event.plain_body().to_string()
         };
 
-        let open = |sealed: &Sealed| self.open_webhook_secret(account, webhook.id, sealed);
-        let secrets = webhook.secrets(self.now(rows)).map(open).collect::<Result<Vec<_>, _>>()?;
-        // Receivers compare this time with their clocks.
-        let seconds = self.cluster.wall_time().0 / 1_000;
-        let signed = signature(&secrets, &event.id, seconds, &body);
-        let headers = vec![
-            ("webhook-id", event.id.clone()),
-            ("webhook-timestamp", seconds.to_string()),
-            ("webhook-signature", signed),
-        ];
+        let record = webhook.id.to_string();
+        let data = super::associated_data(&account, &record);
+        let headers = self.sign_message(&data, webhook.secrets(self.now(rows)), &event.id, &body)?;
         let credential = self.open_webhook_header(rows, account, webhook.id)?;
         Ok(Message { account, url: webhook.url.to_string(), headers, credential, json: body.into() })
     }
 }
 
-/// A new secret in the format for receivers.
-pub(super) fn shown(secret: &Secret<[u8; 32]>) -> Secret<String> {
-    Secret::new(format!("whsec_{}", STANDARD.encode(secret.expose())))
-}
-
-/// Reads that format, with the lengths that Standard Webhooks allows.
-pub(super) fn parse_secret(text: &Secret<String>) -> Result<Secret<Vec<u8>>, Rejection> {
-    let bytes = text
-        .expose()
-        .trim()
-        .strip_prefix("whsec_")
-        .and_then(|rest| STANDARD.decode(rest).ok())
-        .map(Secret::new);
-    let rule = "must be `whsec_` followed by 24 to 64 random bytes in base64";
-    bytes
-        .filter(|bytes| (24..=64).contains(&bytes.expose().len()))
-        .ok_or_else(|| Rejection::invalid("secret", rule))
-}
-
-/// The signatures of an event, one for each secret.
-fn signature(secrets: &[Secret<Vec<u8>>], id: &str, seconds: u64, body: &str) -> String {
-    let signed = format!("{id}.{seconds}.{body}");
-    let by = |secret: &Secret<Vec<u8>>| {
-        let tag = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret.expose()), signed.as_bytes());
-        format!("v1,{}", STANDARD.encode(tag.as_ref()))
-    };
-    secrets.iter().map(by).collect::<Vec<_>>().join(" ")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    /// The test vector that libraries for receivers use.
-    #[test]
-    fn a_signature_is_that_of_the_specification() {
-        const EXPECTED: &str = "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=";
-        let known = Secret::new(STANDARD.decode("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").unwrap());
-        let signed = |secrets: &[Secret<Vec<u8>>]| {
-            signature(secrets, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, "{\"test\": 2432232314}")
-        };
-        assert_eq!(signed(std::slice::from_ref(&known)), EXPECTED);
-        let both = signed(&[Secret::new(vec![7; 32]), known]);
-        assert!(both.starts_with("v1,") && both.ends_with(&format!(" {EXPECTED}")), "{both}");
-    }
 
     #[test]
     fn an_event_says_what_happened_when() {

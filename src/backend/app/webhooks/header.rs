@@ -1,4 +1,4 @@
-//! Validates, seals and opens the custom header of a webhook.
+//! Validates, seals and opens the custom header of a webhook or a hook.
 
 use hyper::header::HeaderValue;
 
@@ -6,7 +6,7 @@ use crate::app::{App, Failure};
 use crate::auth::seal::AssociatedData;
 use crate::auth::token;
 use crate::domain::webhook::{self, Header, HeaderName, WebhookCommand};
-use crate::domain::{AccountId, Read, Rejection, Sealed, WebhookId};
+use crate::domain::{AccountId, Read, Rejection, WebhookId};
 use crate::secret::Secret;
 
 /// A custom header before its value is sealed.
@@ -42,14 +42,10 @@ impl App {
         webhook: WebhookId,
         header: Option<NewHeader>,
     ) -> Result<WebhookCommand, Failure> {
-        let Some(NewHeader { name, value }) = header else {
-            return Ok(WebhookCommand::SetHeader { webhook, header: None });
-        };
         let record = webhook.to_string();
-        let sealed =
-            self.keyring.sealer().seal(&associated_data(&account, &record), value.expose().as_bytes());
-        let value = Sealed::new(sealed.map_err(|_| Failure::Internal("no randomness"))?);
-        Ok(WebhookCommand::SetHeader { webhook, header: Some(Header { name, value }) })
+        let header =
+            header.map(|new| self.seal_header(&associated_data(&account, &record), new)).transpose()?;
+        Ok(WebhookCommand::SetHeader { webhook, header })
     }
 
     /// Whether the webhook has this header already.
@@ -60,10 +56,8 @@ impl App {
         id: WebhookId,
         header: &NewHeader,
     ) -> Result<bool, Failure> {
-        Ok(self.open_webhook_header(rows, account, id)?.is_some_and(|(name, value)| {
-            name == header.name.as_str()
-                && token::is_same_secret(value.as_bytes(), header.value.expose().as_bytes())
-        }))
+        let Some(stored) = webhook::header(rows, account, id)? else { return Ok(false) };
+        self.is_same_header(&associated_data(&account, &id.to_string()), &stored, header)
     }
 
     /// The custom header of a webhook as it is sent.
@@ -73,14 +67,41 @@ impl App {
         account: AccountId,
         id: WebhookId,
     ) -> Result<Option<(hyper::header::HeaderName, HeaderValue)>, Failure> {
-        let Some(Header { name, value }) = webhook::header(rows, account, id)? else { return Ok(None) };
-        let damaged = || Failure::Internal("the header of a webhook does not open with the key file");
-        let record = id.to_string();
-        let opened = self.keyring.sealer().open(&associated_data(&account, &record), value.as_bytes());
-        let opened = opened.map_err(|_| damaged())?;
-        let mut value = HeaderValue::from_bytes(opened.expose()).map_err(|_| damaged())?;
+        let stored = webhook::header(rows, account, id)?;
+        stored
+            .map(|header| self.open_header(&associated_data(&account, &id.to_string()), &header))
+            .transpose()
+    }
+
+    pub(in crate::app) fn seal_header(
+        &self,
+        data: &AssociatedData<'_>,
+        new: NewHeader,
+    ) -> Result<Header, Failure> {
+        Ok(Header { name: new.name, value: self.seal_for(data, new.value.expose().as_bytes())? })
+    }
+
+    pub(in crate::app) fn is_same_header(
+        &self,
+        data: &AssociatedData<'_>,
+        stored: &Header,
+        new: &NewHeader,
+    ) -> Result<bool, Failure> {
+        let (name, value) = self.open_header(data, stored)?;
+        Ok(name == new.name.as_str()
+            && token::is_same_secret(value.as_bytes(), new.value.expose().as_bytes()))
+    }
+
+    pub(in crate::app) fn open_header(
+        &self,
+        data: &AssociatedData<'_>,
+        header: &Header,
+    ) -> Result<(hyper::header::HeaderName, HeaderValue), Failure> {
+        let damaged = || Failure::Internal("a stored custom header is not valid");
+        let mut value =
+            HeaderValue::from_bytes(self.open_for(data, &header.value)?.expose()).map_err(|_| damaged())?;
         value.set_sensitive(true);
-        Ok(Some((name.as_str().parse().map_err(|_| damaged())?, value)))
+        Ok((header.name.as_str().parse().map_err(|_| damaged())?, value))
     }
 }
 

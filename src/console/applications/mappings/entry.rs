@@ -34,6 +34,10 @@ pub(super) struct MappingInput {
 
 const ATTRIBUTE: &str = "user_attribute";
 const ORGANIZATION_ATTRIBUTE: &str = "organization_attribute";
+const HOOK_VALUE: &str = "hook_attribute";
+/// The sources that need a key, each with what precedes the key in `from`.
+const KEYED: [(&str, &str); 3] =
+    [(ATTRIBUTE, "attributes."), (ORGANIZATION_ATTRIBUTE, "organization.attributes."), (HOOK_VALUE, "hook.")];
 const TEXT: &str = "text";
 const NUMBER: &str = "number";
 const TEXTS: &str = "texts";
@@ -56,6 +60,7 @@ pub(super) const OF_USER: Options = &[
     ("organization.name", "Organization name"),
     ("organization.roles", "Organization roles"),
     (ORGANIZATION_ATTRIBUTE, "Organization attribute"),
+    (HOOK_VALUE, "Value from a hook"),
 ];
 const CLAIM_CONSTANTS: Options =
     &[(TEXT, "Text"), (NUMBER, "Number"), (TEXTS, "List of texts"), ("true", "True"), ("false", "False")];
@@ -80,6 +85,7 @@ impl Row {
             (Some(constant), _) => ("code", format!("Constant {constant}")),
             (None, ATTRIBUTE) => ("user", format!("User attribute {}", input.key)),
             (None, ORGANIZATION_ATTRIBUTE) => ("building", format!("Organization attribute {}", input.key)),
+            (None, HOOK_VALUE) => ("branch", format!("Value {} from a hook", input.key)),
             (None, "groups") => ("group", "Groups".to_owned()),
             (None, "roles") => ("role", "Roles".to_owned()),
             (None, from) => ("user", find_label(OF_USER, from).unwrap_or(from).to_owned()),
@@ -121,12 +127,11 @@ impl MappingInput {
 
         if let Some(constant) = entry.get("value") {
             input.from = input.show_constant(constant).to_owned();
-        } else if let Some(key) = input.from.strip_prefix("attributes.") {
-            input.key = key.to_owned();
-            ATTRIBUTE.clone_into(&mut input.from);
-        } else if let Some(key) = input.from.strip_prefix("organization.attributes.") {
-            input.key = key.to_owned();
-            ORGANIZATION_ATTRIBUTE.clone_into(&mut input.from);
+        } else if let Some((source, prefix)) =
+            KEYED.into_iter().find(|(_, prefix)| input.from.starts_with(prefix))
+        {
+            input.key = input.from.split_off(prefix.len());
+            source.clone_into(&mut input.from);
         }
         input
     }
@@ -188,14 +193,11 @@ impl MappingInput {
         protocol: Protocol,
         stored: Option<&Value>,
     ) -> Result<(&'static str, Value), Errors> {
+        if let Some(prefix) = find_label(&KEYED, &self.from) {
+            return Ok(("from", json!(format!("{prefix}{}", require("key", &self.key)?))));
+        }
+
         let constant = match self.from.as_str() {
-            ATTRIBUTE => return Ok(("from", json!(format!("attributes.{}", require("key", &self.key)?)))),
-            ORGANIZATION_ATTRIBUTE => {
-                return Ok((
-                    "from",
-                    json!(format!("organization.attributes.{}", require("key", &self.key)?)),
-                ));
-            }
             "attribute" => {
                 return Ok(("from", json!(format!("attributes.{}", require("value", &self.value)?))));
             }

@@ -37,6 +37,7 @@ struct Query {
     user: String,
     scope: String,
     resource: String,
+    hook_values: String,
     token: String,
 }
 
@@ -115,14 +116,23 @@ impl TokenPreview {
 impl Query {
     /// The parameters of a preview of this token, except for the user.
     fn pairs(&self, token: &str) -> Vec<(&'static str, String)> {
-        let all = [("tab", "claims"), ("scope", self.scope.as_str()), ("resource", self.resource.as_str())];
+        let all = [
+            ("tab", "claims"),
+            ("scope", self.scope.as_str()),
+            ("resource", self.resource.as_str()),
+            ("hook_values", self.hook_values.as_str()),
+        ];
         let given = all.into_iter().chain([("token", token)]).filter(|(_, text)| !text.is_empty());
         given.map(|(name, text)| (name, text.to_owned())).collect()
     }
 
     fn run(&self, context: &Context<'_>, user: UserId) -> Result<Preview, Problem> {
         let Context { page, rows, client, .. } = *context;
+        let typed = Some(self.hook_values.trim()).filter(|text| !text.is_empty()).unwrap_or("{}");
+        let hook_values = &serde_json::from_str(typed)
+            .map_err(|_| crate::domain::Rejection::invalid("hook_values", "must be a JSON object"))?;
         let request = PreviewRequest {
+            hook_values,
             user,
             scope: Some(self.scope.trim()).filter(|text| !text.is_empty()),
             resource: Some(self.resource.trim()).filter(|text| !text.is_empty()),

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::access_policy::report::{DENIED, REPORTED};
 use crate::audit::AuditRecord;
 use crate::audit::retention;
+use crate::hook;
 use crate::openid::expiry::{self, Expires};
 use crate::rows::tables;
 use crate::{
@@ -44,7 +45,7 @@ pub const LDAP_BIND: &str = "ldap.bind";
 pub const WRONG_CODE: &str = "factor.refuse";
 /// The user and the cause of a failure whose own record names neither.
 pub const SIGN_IN_DENIED: &str = "session.deny";
-const EVENTS: [&str; 8] = [
+const EVENTS: [&str; 11] = [
     ACCESS_DENIED,
     LDAP_BIND,
     WRONG_CODE,
@@ -53,6 +54,9 @@ const EVENTS: [&str; 8] = [
     "session.refuse",
     DENIED,
     REPORTED,
+    hook::DENIED,
+    hook::FAILED,
+    hook::REPORTED,
 ];
 
 /// Each event has its own limit, so that a stranger's wrong passwords do not push out the denials.
@@ -137,7 +141,7 @@ pub(crate) fn forget(context: &mut Context<'_>, user: UserId) -> Result<(), Reje
 
 /// The user whose sign-in has failed. A bind has a record of its own, which also names the application.
 fn user_of(record: &AuditRecord) -> Option<UserId> {
-    let has_passed = record.success && record.action != REPORTED;
+    let has_passed = record.success && !matches!(record.action.as_str(), REPORTED | hook::REPORTED);
     if has_passed || !EVENTS.contains(&record.action.as_str()) || ldap::bind::is_bind(&record.origin) {
         return None;
     }

@@ -51,6 +51,7 @@ use crate::federation::provider::ProviderState;
 use crate::federation::{self, Identity, Provider};
 use crate::group::Group;
 use crate::holder::KeyHolder;
+use crate::hook::{self, Hook};
 use crate::hosted::WayBack;
 use crate::import::report::Line;
 use crate::import::{Author, ClientBaseline, Import, ImportedApps, ImportedIdentities, UserMark};
@@ -66,7 +67,7 @@ use crate::level::{
     ATTRIBUTES, AUDIT_CHANGES, BINDINGS, CLAIMED_GRANTS, CLIENT_OPTIONS, CLIENT_PROFILES, CLIENT_SESSIONS,
     CONFIGURATION, CONSOLE, CONTACT_URLS, CREDENTIAL_REVIEWS, DELEGATION, DIRECTORIES, DIRECTORY_IMPORTS,
     DIRECTORY_PASSWORDS, DOMAIN_CONTROLLERS, EARLIER_DEFAULTS, EMAIL_OPTIONS, END_DATES, EVIDENCE, FACTORS,
-    FEDERATION, FIRST, GROUPS, GUARDS, HIDDEN_PROVIDERS, HISTORY, HOSTED_FLOWS, IMPORT_DETAILS,
+    FEDERATION, FIRST, GROUPS, GUARDS, HIDDEN_PROVIDERS, HISTORY, HOOKS, HOSTED_FLOWS, IMPORT_DETAILS,
     IMPORT_REVOCATIONS, IMPORTED_END_DATES, IMPORTED_NAME_IDS, IMPORTS, INDEPENDENCE, INVITATION_END_DATES,
     INVITATION_PROFILES, KEPT_END_DATES, KEYCLOAK_MAPPERS, LARGE_LOGOS, LASTING_USES, LDAP, LDAP_SOURCES,
     MAILS, OFFBOARDING, ONBOARDING, OPENID, OPERATOR_GRANTORS, ORGANIZATIONS, PARALLEL_REFRESHES,
@@ -762,6 +763,12 @@ tables! {
     CLIENT_SIGN_IN_URL: Label = 0x13a, since THEMES, restore Merge, times none;
     /// By the ID of a browser's session.
     OWN_PAGE_SESSION: () = 0x13b, since THEMES, restore OnlyCurrent, times dropped, exempt opens_or_prunes;
+    /// By name.
+    HOOK: Hook = 0x13c, since HOOKS, restore KeepCurrent, times shift;
+    /// By hook.
+    HOOK_ACTIVITY: hook::activity::Activity = 0x13d, since HOOKS, restore OnlyCurrent, times dropped, exempt always;
+    /// By the ID of a client's session.
+    SESSION_HOOK_VALUES: hook::values::SessionValues = 0x13e, since HOOKS, restore OnlyCurrent, times dropped, exempt keeps_hook_values;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;

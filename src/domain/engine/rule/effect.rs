@@ -79,6 +79,7 @@ pub enum Audited<'a> {
     EmailTemplate(TextKind, &'a Label),
     FederatedCredential(&'a ClientId, FederatedCredentialId),
     Group(GroupId),
+    Hook(&'a crate::hook::HookName),
     MailServer,
     MemberEndDate(GroupId, &'a Principal),
     /// Only the name of an object that the command creates or deletes.

@@ -19,6 +19,7 @@ use crate::end_date::EndDateCommand;
 use crate::factor::FactorCommand;
 use crate::federation::FederationCommand;
 use crate::group::GroupCommand;
+use crate::hook::HookCommand;
 use crate::import::ImportCommand;
 use crate::ldap::LdapCommand;
 use crate::lease::LeaseCommand;
@@ -126,9 +127,8 @@ impl Action {
             Self::User(command) => command.frees_space(),
             Self::Directory(command) => command.frees_space(),
             Self::Organization(command) => command.frees_space(),
-            Self::Theme(command) => {
-                matches!(command, ThemeCommand::Delete { .. } | ThemeCommand::DeleteFile { .. })
-            }
+            Self::Hook(command) => command.frees_space(),
+            Self::Theme(command) => command.frees_space(),
             Self::Federation(command) => command.frees_space(),
             Self::Credential(command) => command.frees_space(),
             Self::Import(command) => command.frees_space(),
@@ -646,6 +646,28 @@ impl UserCommand {
             | Self::CreatePasswordless(_)
             | Self::SendFirstPassword { .. }
             | Self::Recover { .. } => false,
+        }
+    }
+}
+
+impl ThemeCommand {
+    const fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete { .. } | Self::DeleteFile { .. } => true,
+            Self::Set { .. } | Self::PutFile { .. } => false,
+        }
+    }
+}
+
+impl HookCommand {
+    const fn frees_space(&self) -> bool {
+        match self {
+            Self::Delete { .. } => true,
+            Self::Set(_)
+            | Self::ReplaceSecret { .. }
+            | Self::Test { .. }
+            | Self::StoreValues { .. }
+            | Self::Report(_) => false,
         }
     }
 }

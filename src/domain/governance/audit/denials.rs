@@ -9,6 +9,7 @@
 use super::search::{NotHere, Records};
 use super::{AuditHead, AuditRecord};
 use crate::access_policy::report::{DENIED, REPORTED};
+use crate::hook;
 use crate::rows::tables;
 use crate::sign_in::failures::{self, ACCESS_DENIED, LDAP_BIND, SIGN_IN_DENIED};
 use crate::{AccountId, Context, Read, Rejection, level};
@@ -38,7 +39,7 @@ const HEAD: &[u8] = b"d";
 pub fn is_denial(action: &str, target: &str, success: bool) -> bool {
     match action {
         ACCESS_DENIED | SIGN_IN_DENIED | LDAP_BIND => !success,
-        DENIED | REPORTED => true,
+        DENIED | REPORTED | hook::DENIED | hook::FAILED | hook::REPORTED => true,
         "audit.lose" => target == LOST_TARGET,
         _ => false,
     }

@@ -132,6 +132,7 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::Network(name) => {
             network::find(rows, account, name)?.map(|row| Facts::of_network(&row.value))
         }
+        Audited::Hook(name) => crate::hook::find(rows, account, name)?.map(|row| Facts::of_hook(&row.value)),
         Audited::Theme(name) => {
             openid::theme::find(rows, account, name)?.map(|row| Facts::of_theme(&row.value))
         }

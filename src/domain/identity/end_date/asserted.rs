@@ -194,6 +194,7 @@ impl UsedGrants {
             | Source::GivenName
             | Source::FamilyName
             | Source::Amr
+            | Source::Hook(_)
             | Source::Organization(_) => {}
         }
         Ok(())

@@ -9,6 +9,7 @@ use crate::console::ConsoleCommand;
 use crate::directory::DirectoryCommand;
 use crate::federation::{FederationCommand, ProviderRef};
 use crate::group::{self, GroupCommand};
+use crate::hook::{HookCommand, HookName};
 use crate::mail::outbox::MailCommand;
 use crate::mail::text::TextKind;
 use crate::openid::OpenIdCommand;
@@ -39,6 +40,7 @@ pub enum Object {
     Network(NetworkName),
     AccessPolicy(PolicyName),
     Theme(ThemeName),
+    Hook(HookName),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,6 +90,7 @@ impl Object {
             }
             Self::EmailTemplate(kind, language) => Action::Mail(MailCommand::ResetText { kind, language }),
             Self::Provisioning(client) => Action::Provisioning(ProvisioningCommand::Delete { client }),
+            Self::Hook(hook) => Action::Hook(HookCommand::Delete { hook }),
             Self::Theme(theme) => Action::Theme(ThemeCommand::Delete { theme }),
             Self::Network(name) => Action::AccessPolicy(AccessPolicyCommand::DeleteNetwork(name)),
             Self::AccessPolicy(name) => Action::AccessPolicy(AccessPolicyCommand::DeletePolicy(name)),

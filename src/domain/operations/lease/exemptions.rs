@@ -11,7 +11,9 @@ use std::mem::discriminant;
 use serde::de::DeserializeOwned;
 
 use crate::factor::{Factor, FactorKind, FailedAttempts, RememberedDevice};
+use crate::hook::values::SessionValues;
 use crate::lockout::Attempts;
+use crate::openid::expiry::Expires;
 use crate::openid::requested_claims::SessionClaims;
 use crate::rows::{from_bytes, split_key, tables};
 use crate::session::{KEPT_AFTER_EXPIRY, RefreshPointer, Session, TokenProfile};
@@ -94,11 +96,20 @@ pub(crate) fn keeps_tokens(change: &RowChange<'_>) -> Result<bool, Rejection> {
     before.map_or(Ok(true), |pointer| change.was_unusable(pointer.session.uuid().as_bytes()))
 }
 
-/// The row is written before its session opens, and expires after it.
 pub(crate) fn keeps_claims(change: &RowChange<'_>) -> Result<bool, Rejection> {
-    if let (Some(before), None) = change.decode::<SessionClaims>()? {
-        return Ok(before.expires_at <= change.at);
+    outlasts_session::<SessionClaims>(change)
+}
+
+pub(crate) fn keeps_hook_values(change: &RowChange<'_>) -> Result<bool, Rejection> {
+    Ok(opens_or_prunes(change)? || outlasts_session::<SessionValues>(change)?)
+}
+
+/// For a row that is written before its session opens, and expires after it.
+fn outlasts_session<V: Expires>(change: &RowChange<'_>) -> Result<bool, Rejection> {
+    if let (Some(before), None) = change.decode::<V>()? {
+        return Ok(before.expires_at() <= change.at);
     }
+
     opens_or_prunes(change)
 }
 

@@ -24,6 +24,7 @@ use crate::effective::Granted;
 use crate::factor::{Factor, FactorKind, FailedAttempts, TOTP_STEP, Totp};
 use crate::federation::{Identity, Provider};
 use crate::group::Group;
+use crate::hook::Hook;
 use crate::import::{ClientBaseline, UserMark};
 use crate::key::{KeyState, SigningKey};
 use crate::ldap::app_password::AppPassword;
@@ -297,6 +298,7 @@ has_times! {
     ClientSecret { created_at, expires_at } but { id, hash, label };
     FederatedCredential { created_at } but { id, trust };
     SigningKey { created_at, state } but { id, algorithm, public, private };
+    Hook { old_secrets, state_since, created_at, updated_at } but { name, settings, header, secret };
     Webhook { old_secrets, created_at, updated_at } but { id, url, types, secret, by };
     AuditRecord { at } but { sequence, revision, by, origin, action, target, success, detail, count, previous, hash };
     OldSecret { until } but { secret };

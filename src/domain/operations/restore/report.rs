@@ -338,6 +338,12 @@ impl Sides<'_> {
             }
             Ok(())
         })?;
+        self.each(&tables::HOOK, self.backup, |key, saved| {
+            if !tables::HOOK.has(after, account, key) {
+                left_out.add(Item::new("hook", &saved.name, saved.name.as_str()));
+            }
+            Ok(())
+        })?;
         self.list_lost_provisioning(left_out)?;
         self.list_removed_factors(left_out)?;
         self.each(&tables::CLIENT_PROFILE, self.before, |key, _| {

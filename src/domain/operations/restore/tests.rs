@@ -1,4 +1,5 @@
 mod applications;
+mod hooks;
 mod webhooks;
 
 use super::*;

@@ -183,10 +183,9 @@ pub enum ClientSetting {
 
 /// The feature level that these settings require.
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
-    if settings
-        .iter()
-        .any(|setting| matches!(setting, ClientSetting::Option(option) if option.names_organizations()))
-    {
+    if settings.iter().any(
+        |setting| matches!(setting, ClientSetting::Option(option) if option.names_organizations_or_hooks()),
+    ) {
         return level::ORGANIZATIONS;
     }
     if settings.iter().any(|setting| {

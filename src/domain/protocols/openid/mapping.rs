@@ -43,6 +43,15 @@ pub enum Source {
     Amr,
     /// Only for claims and SAML attributes. A session without an organization has no value.
     Organization(OrganizationField),
+    /// Only for claims and SAML attributes: the value with this key from a `token` hook.
+    Hook(Label),
+}
+
+impl Source {
+    /// Whether only a session has the value.
+    pub const fn is_of_session(&self) -> bool {
+        matches!(self, Self::Organization(_) | Self::Hook(_))
+    }
 }
 
 /// A value of the organization that the user has signed in to. New variants go at the end.

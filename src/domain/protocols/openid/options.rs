@@ -141,13 +141,12 @@ pub enum ClientOption {
 }
 
 impl ClientOption {
-    /// Whether only nodes that know organizations can read it.
-    pub(super) fn names_organizations(&self) -> bool {
-        let is_new = |source: &mapping::Source| matches!(source, mapping::Source::Organization(_));
-        let has_new = |setting: &SamlSetting| matches!(setting, SamlSetting::Attributes(all) if all.iter().any(|one| is_new(&one.source)));
+    /// Whether only nodes that know organizations and hooks can read it.
+    pub(super) fn names_organizations_or_hooks(&self) -> bool {
+        let has_new = |setting: &SamlSetting| matches!(setting, SamlSetting::Attributes(all) if all.iter().any(|one| one.source.is_of_session()));
 
         matches!(self, Self::Organizations(_) | Self::OrganizationSignUp(_))
-            || matches!(self, Self::Claims(claims) if claims.iter().any(|claim| is_new(&claim.source)))
+            || matches!(self, Self::Claims(claims) if claims.iter().any(|claim| claim.source.is_of_session()))
             || matches!(self, Self::Saml(Some(settings)) if settings.iter().any(has_new))
     }
 }

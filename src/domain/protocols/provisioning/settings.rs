@@ -235,8 +235,10 @@ fn check_attributes(attributes: &[AttributeMapping]) -> Result<(), Rejection> {
         if *source == Source::Amr {
             return invalid(&format!("`{name}` cannot come from `amr`, which only a sign-in has"));
         }
-        if matches!(source, Source::Organization(_)) {
-            return invalid(&format!("`{name}` cannot come from an organization, which only a sign-in has"));
+        if source.is_of_session() {
+            return invalid(&format!(
+                "`{name}` cannot come from an organization or a hook, which only a sign-in has"
+            ));
         }
         if MATCHED_BY.contains(&name.as_str()) && !can_identify(source) {
             return invalid(&format!(

@@ -141,6 +141,7 @@ pub(super) fn sources() -> Vec<Source> {
         Source::Roles,
         Source::Amr,
         Source::Organization(crate::openid::mapping::OrganizationField::Attribute(label())),
+        Source::Hook(label()),
     ]
 }
 

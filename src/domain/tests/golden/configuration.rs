@@ -21,6 +21,7 @@ pub(super) fn objects() -> Vec<Object> {
         Object::Network(NetworkName::parse("office").unwrap()),
         Object::AccessPolicy(PolicyName::parse("mfa").unwrap()),
         Object::Theme(super::themes::name()),
+        Object::Hook(super::hooks::name()),
     ]
 }
 

@@ -108,6 +108,7 @@ pub(super) fn lines() -> String {
     super::access_reviews::enum_lines(&mut text);
     super::organizations::enum_lines(&mut text);
     super::themes::enum_lines(&mut text);
+    super::hooks::enum_lines(&mut text);
     text
 }
 

@@ -108,6 +108,7 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Domain,
         Noun::Theme,
         Noun::File,
+        Noun::Hook,
     ]
 }
 

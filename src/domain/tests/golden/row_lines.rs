@@ -344,6 +344,9 @@ pub(super) fn lines(text: &mut String) {
         CLIENT_THEME(b"id") = super::themes::name();
         CLIENT_SIGN_IN_URL(b"id") = sample::label();
         OWN_PAGE_SESSION(b"id") = ();
+        HOOK(b"name") = super::hooks::hook();
+        HOOK_ACTIVITY(b"name") = super::hooks::activity();
+        SESSION_HOOK_VALUES(b"id") = super::hooks::values();
         WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);

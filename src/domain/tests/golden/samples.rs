@@ -265,6 +265,7 @@ fn later_actions() -> Vec<Action> {
         Action::AccessReview(super::access_reviews::commands().remove(0)),
         Action::Organization(super::organizations::commands().remove(0)),
         Action::Theme(super::themes::commands().remove(0)),
+        Action::Hook(super::hooks::commands().remove(0)),
     ]
 }
 
@@ -428,6 +429,8 @@ pub(super) fn sealed_secrets() -> Vec<SealedSecret> {
         SealedSecret::PasswordSourceSecret,
         SealedSecret::SmsGatewaySecret,
         SealedSecret::ProvisioningToken(super::openid::client_id(), super::provisioning::url()),
+        SealedSecret::HookSecret(super::hooks::name()),
+        SealedSecret::HookHeader(super::hooks::name()),
     ]
 }
 
@@ -477,6 +480,7 @@ pub(super) fn resources() -> Vec<Resource> {
         Resource::Network(super::access_policies::network().name),
         Resource::AccessPolicy(super::access_policies::policy().name),
         Resource::Theme(super::themes::name()),
+        Resource::Hook(super::hooks::name()),
     ]
 }
 

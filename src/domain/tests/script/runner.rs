@@ -326,6 +326,7 @@ impl Runner {
                         SealedSecret::HashKey(_) => "hash-key",
                         SealedSecret::PasswordSourceSecret => "password-source",
                         SealedSecret::SmsGatewaySecret => "sms-gateway",
+                        SealedSecret::HookSecret(_) | SealedSecret::HookHeader(_) => "hook",
                         SealedSecret::NodeAuthority => "authority",
                         SealedSecret::MailPassword => "mail-password",
                         SealedSecret::WebhookSecret(_) => "webhook",

@@ -4791,6 +4791,114 @@ class AsyncClient(AsyncBaseClient):
         )
         return cast("types.Group", await self._json(call))
 
+    async def delete_hook(self, hook: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes a hook.
+
+        Permission: `*`.
+
+        `hook`: The hook's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/hooks/{hook}",
+            ConditionalOptions,
+            options,
+            path_values={"hook": hook},
+        )
+        await self._send(call)
+
+    async def get_hook(self, hook: str, **options: Unpack[ReadOptions]) -> types.Hook:
+        """Shows a hook.
+
+        Permission: `iam:webhooks:read`.
+
+        `hook`: The hook's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/hooks/{hook}", ReadOptions, options, path_values={"hook": hook})
+        return cast("types.Hook", await self._json(call))
+
+    async def get_hook_calls(self, hook: str, **options: Unpack[ReadOptions]) -> types.HookCalls:
+        """Shows the recent outcomes and the latency of a hook.
+
+        They come from all nodes, with a delay of a few seconds. Permission: `iam:webhooks:read`.
+
+        `hook`: The hook's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/hooks/{hook}/calls",
+            ReadOptions,
+            options,
+            path_values={"hook": hook},
+        )
+        return cast("types.HookCalls", await self._json(call))
+
+    async def list_hooks(self, **options: Unpack[ReadOptions]) -> types.HookPage:
+        """Lists the hooks.
+
+        They are ordered by name. There are at most 20, in one page. Permission: `iam:webhooks:read`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/hooks", ReadOptions, options)
+        return cast("types.HookPage", await self._json(call))
+
+    async def replace_hook_secret(self, hook: str, **options: Unpack[WriteOptions]) -> types.HookSecret:
+        """Rotates a hook's signing secret.
+
+        For 24 hours, requests are also signed with the old one. Permission: `*`.
+
+        `hook`: The hook's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/hooks/{hook}/secret",
+            WriteOptions,
+            options,
+            path_values={"hook": hook},
+        )
+        return cast("types.HookSecret", await self._json(call))
+
+    async def set_hook(self, hook: str, body: types.HookSettings, **options: Unpack[ConditionalOptions]) -> types.Hook:
+        """Creates a hook, or replaces its settings.
+
+        Its URL receives a `HookRequest`, and responds with 204 or a `HookResponse`. Requests are signed with the
+        `secret` (Standard Webhooks), which is shown only when the hook is created. At most 3 hooks apply to one
+        point and application. Permission: `*`.
+
+        `hook`: The hook's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/hooks/{hook}",
+            ConditionalOptions,
+            options,
+            path_values={"hook": hook},
+            json=body,
+        )
+        return cast("types.Hook", await self._json(call))
+
+    async def test_hook(
+        self,
+        hook: str,
+        body: types.HookTestRequest,
+        **options: Unpack[WriteOptions],
+    ) -> types.TestedHook:
+        """Calls a hook for a user, and shows the request and the response.
+
+        It works in every state. Nobody is registered or signed in, and the request has `"test": true`.
+        Permission: `*`.
+
+        `hook`: The hook's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "POST",
+            "/v1/accounts/{account}/hooks/{hook}/test",
+            WriteOptions,
+            options,
+            path_values={"hook": hook},
+            json=body,
+        )
+        return cast("types.TestedHook", await self._json(call))
+
     async def activate_identity_provider_saml_key(
         self,
         provider: str,

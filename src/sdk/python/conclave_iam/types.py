@@ -2529,6 +2529,221 @@ class Holders(TypedDict):
     """Whether there are more than are listed."""
 
 
+class Hook(TypedDict):
+    """A signed request to your service, whose response a registration, a sign-in or a token waits for."""
+
+    applications: NotRequired[HookApplications]
+    """The applications that it applies to. A `registration` hook has none."""
+    created_at: str
+    """When it was created (RFC 3339)."""
+    header_name: NotRequired[str]
+    """The name of the custom header that requests carry. Its value is never shown."""
+    name: str
+    """Its name, which cannot be changed."""
+    on_failure: str
+    """What a failure does: `deny` or `allow`."""
+    point: str
+    """When it is called: `registration`, `sign_in` or `token`."""
+    redirect_origins: list[str]
+    """The origins to which a `sign_in` hook may send the browser."""
+    secret: NotRequired[str]
+    """The signing secret, with which the receiver verifies requests. Only the response that creates the hook has it."""
+    state: str
+    """`report_only`, `enforced` or `paused`."""
+    timeout_ms: int
+    """How long a response may take, in milliseconds."""
+    updated_at: str
+    """When it was last changed (RFC 3339)."""
+    url: str
+    """The URL that receives the requests."""
+
+
+class HookCall(TypedDict):
+    """One call of a hook."""
+
+    application: NotRequired[str]
+    """The client ID."""
+    at: str
+    """When it began (RFC 3339)."""
+    duration_ms: NotRequired[float]
+    """How long it took, in milliseconds. Missing if no request was sent."""
+    error: NotRequired[str]
+    """Why it has failed."""
+    outcome: str
+    """`continued`, `denied`, `redirected` or `failed`."""
+
+
+class HookCalls(TypedDict):
+    """The calls of a hook. The numbers are those of the last 24 hours."""
+
+    continued: int
+    """How many responded with 204, or with values."""
+    denied: int
+    """How many denied."""
+    failed: int
+    """How many failed."""
+    failing_since: NotRequired[str]
+    """Since when a node calls it only once a second, after five failures in a row (RFC 3339)."""
+    max_ms: NotRequired[float]
+    """The highest latency, in milliseconds."""
+    mean_ms: NotRequired[float]
+    """The mean latency, in milliseconds."""
+    recent: list[HookCall]
+    """The last five calls of each outcome, the newest first."""
+    redirected: int
+    """How many redirected."""
+
+
+class HookData(TypedDict):
+    """What a hook is asked about."""
+
+    account: str
+    """The account's ID."""
+    acr: str | None
+    """The assurance of the sign-in: `aal1`, `aal2` or `phr`."""
+    address: str | None
+    """The IP address of the browser or the client."""
+    application: str | None
+    """The client ID. A registration has one only if it began at an application."""
+    flow: HookFlow
+    """The protocol, or the way of the registration."""
+    grant: str | None
+    """At the token endpoint: the `grant_type`."""
+    language: str | None
+    """The language of the page, or else that of the user."""
+    organization: HookOrganization | None
+    """The organization of the sign-in, or the one that registers the user or is being created."""
+    provider: str | None
+    """The ID of the identity provider at which the user has signed in."""
+    resources: list[str]
+    """The APIs that the token is for."""
+    scopes: list[str]
+    """The requested scopes."""
+    service_account: str | None
+    """The ID of the service account that the token is for."""
+    test: bool
+    """Whether an administrator is testing the hook."""
+    user: HookUser | None
+    """`null` for a service account."""
+
+
+class HookDenial(TypedDict):
+    """A denial by a hook."""
+
+    message: NotRequired[str | None]
+    """Plain text for the user: at most 300 characters."""
+
+
+class HookOrganization(TypedDict):
+    """An organization, as a hook sees it."""
+
+    attributes: dict[str, Any]
+    """Its attributes."""
+    id: str
+    """Its ID."""
+    name: str
+    """Its name."""
+    slug: str
+    """Its slug."""
+
+
+class HookPage(TypedDict):
+    """A page of a list."""
+
+    items: list[Hook]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class HookRequest(TypedDict):
+    """The body that a hook receives. It is signed as Standard Webhooks specifies."""
+
+    data: HookData
+    """What the hook is asked about."""
+    timestamp: str
+    """When it was sent (RFC 3339)."""
+    type: str
+    """`hook.registration`, `hook.sign_in` or `hook.token`."""
+
+
+class HookResponse(TypedDict):
+    """The body of a hook's response with status 200. It has exactly one of these fields. To continue without any,
+    respond with 204.
+    """
+
+    deny: NotRequired[HookDenial | None]
+    """Denies the registration, the sign-in or the token."""
+    redirect: NotRequired[str | None]
+    """From a `sign_in` hook: a URL at one of its `redirect_origins`. The browser goes there, with `continue` in the
+    query.
+    """
+    values: NotRequired[dict[str, Any] | None]
+    """From a `token` hook: at most 2 KiB of values, which claim mappings and SAML attributes read as `hook.KEY`."""
+
+
+class HookSecret(TypedDict):
+    """A new signing secret."""
+
+    secret: str
+    """The signing secret, with which the receiver verifies requests. It is shown only once."""
+
+
+class HookSettings(TypedDict):
+    """The settings of a hook."""
+
+    applications: NotRequired[HookApplications | None]
+    """Required, except for `registration`. A `token` hook also applies if one of these owns a requested resource."""
+    header: NotRequired[WebhookHeader | None]
+    """A custom header for every request; `null` removes it. If the field is absent, the stored one stays, but not
+    with a new `url`.
+    """
+    on_failure: NotRequired[Literal["deny", "allow"] | None]
+    """What a failure does: `deny` (the default) or `allow`."""
+    point: Literal["registration", "sign_in", "token"]
+    """When it is called: `registration`, `sign_in` or `token`."""
+    redirect_origins: NotRequired[list[str]]
+    """The origins to which a `sign_in` hook may send the browser, such as `https://portal.example.com`: at most 10."""
+    state: NotRequired[Literal["report_only", "enforced", "paused"] | None]
+    """`report_only` (the default) is called and recorded, but not awaited. `enforced` decides, and `paused` is not
+    called.
+    """
+    timeout_ms: NotRequired[int | None]
+    """How long a response may take: 100 to 2000 milliseconds. Default: 1000."""
+    url: str
+    """The `https` URL that receives the requests: at most 2000 characters."""
+
+
+class HookTestRequest(TypedDict):
+    """The sign-in or registration to test a hook with."""
+
+    application: NotRequired[str | None]
+    """The client ID. Default: the first of the hook's `applications`."""
+    user: str
+    """The user's ID, username or email address, or `me`. For a `registration` hook, any email address."""
+
+
+class HookUser(TypedDict):
+    """The user of a sign-in, or what is known about a new one."""
+
+    attributes: dict[str, Any]
+    """What administrators and directories have stored about the user."""
+    email: str | None
+    """The email address."""
+    email_verified: bool
+    """Whether the address is known to be the user's."""
+    first_name: str | None
+    """The user's given name."""
+    groups: list[str]
+    """The names of all groups, also through other groups. Empty after a sign-in at an organization's provider."""
+    id: str | None
+    """`null` for a user who does not exist yet."""
+    last_name: str | None
+    """The user's family name."""
+    name: str | None
+    """The username."""
+
+
 class Identity(TypedDict):
     """A user's account at an identity provider."""
 
@@ -7369,6 +7584,27 @@ class TestSms(TypedDict):
     """The phone number, with its country code."""
 
 
+class TestedHook(TypedDict):
+    """A call of a hook."""
+
+    body: NotRequired[str]
+    """The body of the response, as text. An invalid one is withheld if the hook has a custom header, which it might
+    echo.
+    """
+    duration_ms: float
+    """How long it took, in milliseconds."""
+    error: NotRequired[str]
+    """Why the call has failed."""
+    outcome: str
+    """`continued`, `denied`, `redirected` or `failed`."""
+    request: HookRequest
+    """The body of the request."""
+    response: NotRequired[HookResponse]
+    """The same as JSON, if it is valid."""
+    status: NotRequired[int]
+    """The status of the response, if there was one."""
+
+
 class TestedIdentityProvider(TypedDict):
     """The result of a test."""
 
@@ -7501,6 +7737,8 @@ class TokenPreview(TypedDict):
 class TokenPreviewRequest(TypedDict):
     """The sign-in to preview."""
 
+    hook_values: NotRequired[dict[str, Any] | None]
+    """Sample values for the mappings from `hook.KEY`, because no hook is called: at most 2 KiB."""
     resource: NotRequired[str | None]
     """The API that the access token is for. Default: the client's `default_resource`."""
     scope: NotRequired[str | None]
@@ -7917,6 +8155,14 @@ GrantRequest: TypeAlias = Literal["authorization_code", "refresh_token", "urn:ie
 
 GroupsClaimRequest: TypeAlias = Literal["roles", "groups"]
 """The names in the claim `groups`: those of the user's roles, or of the user's groups."""
+
+
+HookApplications: TypeAlias = str | list[str]
+"""`"all"`, or a list of 1 to 100 client IDs."""
+
+
+HookFlow: TypeAlias = Literal["oidc", "device", "saml", "forward_auth", "ldap", "self_registration", "provider", "organization_sign_up", "organization_invitation", "organization_scim"]
+"""The protocol of a sign-in or a token, or the way in which a user registers."""
 
 
 KeyForm: TypeAlias = Literal["prefixed", "uuid"]

@@ -48,12 +48,12 @@ struct WebhookFields {
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct HeaderFields {
+pub(super) struct HeaderFields {
     /// For example `Authorization` or `X-Api-Key`.
-    name: String,
+    pub(super) name: String,
     /// If it is absent, the stored value stays.
     #[schema(value_type = Option<String>)]
-    value: Option<Secret<String>>,
+    pub(super) value: Option<Secret<String>>,
 }
 
 impl Kind for Webhooks {

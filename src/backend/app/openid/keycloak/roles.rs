@@ -19,7 +19,7 @@ pub(super) struct Roles {
 }
 
 pub(super) fn list_held(subject: Subject<'_>) -> Result<Vec<String>, Rejection> {
-    let Subject { view, account, principal, is_confined } = subject;
+    let Subject { view, account, principal, is_confined, .. } = subject;
     if is_confined {
         return Ok(Vec::new());
     }
@@ -77,7 +77,7 @@ impl Keycloak<'_> {
 
     /// Keycloak lists only the groups of which the user is a direct member.
     pub(super) fn groups(&self, has_paths: bool) -> Result<Vec<String>, Failure> {
-        let Subject { view, account, principal, is_confined } = self.subject;
+        let Subject { view, account, principal, is_confined, .. } = self.subject;
         if is_confined {
             return Ok(Vec::new());
         }

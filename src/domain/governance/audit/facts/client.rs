@@ -396,6 +396,7 @@ fn of_source(source: &Source) -> Facts {
         // Some applications expect a shared secret in a claim or a header.
         Source::Value(value) => return Facts::default().with_value("value", Some(Value::withheld(value))),
         Source::Attribute(key) => return Facts::default().with("from", format!("attributes.{key}")),
+        Source::Hook(key) => return Facts::default().with("from", format!("hook.{key}")),
         Source::Organization(field) => return Facts::default().with("from", field.name()),
         Source::Id => "id",
         Source::Login => "login",

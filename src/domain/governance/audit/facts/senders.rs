@@ -1,6 +1,7 @@
-//! The facts of the servers that the cluster calls: webhooks, SMTP, the SMS gateway and the password source.
+//! The facts of the servers that the cluster calls: webhooks, hooks, SMTP, the SMS gateway and the password source.
 
 use super::{Facts, Value};
+use crate::hook::{Hook, HookSettings};
 use crate::mail::server::{MailServer, OAuthClient};
 use crate::password_source::PasswordSource;
 use crate::sms::{Gateway, Prefix, Twilio};
@@ -16,17 +17,44 @@ impl Facts {
         let Webhook { id: _, secret: _, old_secrets: _, by: _, created_at: _, updated_at: _, url, types } =
             webhook;
         let Options { is_ocsf, is_described, has_denials } = options;
-        let header = header.map(|Header { name, value }| {
-            Self::default().with("name", name).with_value("value", Some(Value::secret(value)))
-        });
 
         Self::default()
             .with_value("url", Some(Value::private_url(url)))
             .with_list("types", types)
-            .with_section("header", header)
+            .with_section("header", header.map(Self::of_header))
             .with("format", if is_ocsf { "ocsf" } else { "conclave" })
             .with_flag("describe", is_described)
             .with_flag("denials", has_denials)
+    }
+
+    pub(in crate::governance::audit) fn of_hook(hook: &Hook) -> Self {
+        let Hook {
+            state_since: _,
+            name: _,
+            secret: _,
+            old_secrets: _,
+            created_at: _,
+            updated_at: _,
+            settings,
+            header,
+        } = hook;
+        let HookSettings { point, url, applications, timeout_ms, on_failure, state, redirect_origins } =
+            settings;
+
+        Self::default()
+            .with("point", point.name())
+            .with_value("url", Some(Value::private_url(url)))
+            .with_flag("all_applications", applications.is_none())
+            .with_list("applications", applications.iter().flatten())
+            .with("timeout_ms", timeout_ms)
+            .with("on_failure", on_failure.name())
+            .with("state", state.name())
+            .with_list("redirect_origins", redirect_origins)
+            .with_section("header", header.as_ref().map(Self::of_header))
+    }
+
+    fn of_header(Header { name, value }: &Header) -> Self {
+        Self::default().with("name", name).with_value("value", Some(Value::secret(value)))
     }
 
     pub(in crate::governance::audit) fn of_mail_server(

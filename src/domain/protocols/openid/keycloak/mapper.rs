@@ -108,8 +108,8 @@ impl MappedClaim {
         if matches!(self.source, MapperSource::Common(Source::Groups | Source::Roles | Source::Amr)) {
             return invalid("cannot be from `groups`, `roles` or `amr`: use `group_names` or `realm_roles`");
         }
-        if matches!(self.source, MapperSource::Common(Source::Organization(_))) {
-            return invalid("cannot be from an organization: use `claims`");
+        if matches!(self.source, MapperSource::Common(Source::Organization(_) | Source::Hook(_))) {
+            return invalid("cannot be from an organization or a hook: use `claims`");
         }
         if self.source.constant_bytes() > mapping::MAX_BYTES {
             return invalid("must have at most 2048 bytes as JSON");

@@ -16,6 +16,9 @@ use crate::directory::DirectoryCommand;
 use crate::directory::ldap::LdapSourceCommand;
 use crate::federation::FederationCommand;
 use crate::federation::failure::RejectedResponse;
+use crate::hook::activity::Report;
+use crate::hook::values::{HookValues, SessionValues};
+use crate::hook::{HeaderChange, Hook, HookCommand, HookSettings, NewHook};
 use crate::mail::ItemId;
 use crate::mail::link::{self, LinkCommand, Purpose};
 use crate::mail::outbox::{self, MailCommand, Outcome};
@@ -41,7 +44,7 @@ use crate::sms::{Gateway, PhoneNumber, Prefix, Protocol, SmsCommand};
 use crate::webhook::{OptionChanges, WebhookCommand, WebhookUrl};
 use crate::{
     Action, Actor, ApiKeyId, Email, PasswordHash, ProvisioningId, SamlKeyId, Sealed, ServiceId, SessionId,
-    UserName, WebhookId,
+    Timestamp, UserName, WebhookId,
 };
 
 #[derive(Clone, Copy, Debug)]
@@ -73,6 +76,29 @@ pub(super) fn allow_sms() -> [Action; 2] {
     [Action::Sms(SmsCommand::SetGateway(gateway)), Action::ChangeSignIn(vec![kinds])]
 }
 
+/// No guard may read a hook: it only restricts, outside `apply`.
+fn use_hook(session: Uuid, expires_at: Timestamp) -> Vec<Action> {
+    let Hook { name: hook, settings, secret, .. } = crate::tests::golden::hooks::hook();
+    let settings = HookSettings { applications: None, ..settings };
+    let claimed = HookValues { json: r#"{"roles": ["admin"]}"#.to_owned(), state_since: expires_at };
+    let values = SessionValues { by_hook: [(hook.clone(), claimed)].into(), expires_at };
+
+    let commands = [
+        HookCommand::Set(Box::new(NewHook {
+            name: hook.clone(),
+            settings,
+            header: HeaderChange::Keep,
+            secret: secret.clone(),
+        })),
+        HookCommand::ReplaceSecret { hook: hook.clone(), secret },
+        HookCommand::Test { hook: hook.clone() },
+        HookCommand::StoreValues { session: SessionId::new(session), values },
+        HookCommand::Report(vec![(hook.clone(), Report::default())]),
+        HookCommand::Delete { hook },
+    ];
+    commands.map(Action::Hook).into()
+}
+
 impl Chore {
     pub(super) const ALL: [Self; 8] = [
         Self::ServiceAccount,
@@ -95,7 +121,9 @@ impl Company {
                 self.run_workload(ids);
                 rotate_client_secrets(ids)
             }
-            Chore::Connections => self.maintain_connections(ids),
+            Chore::Connections => {
+                [self.maintain_connections(ids), use_hook(ids[0], self.world.at.plus(MONTH))].concat()
+            }
             Chore::Provisioning => self.provision_portal(seat, ProvisioningId::new(ids[0])),
             Chore::Jobs => return self.run_jobs(),
             Chore::Emails => return self.set_up_emails(),

@@ -2082,6 +2082,72 @@ export abstract class Operations {
   }
 
   /**
+   * Deletes a hook
+   *
+   * Permission: `*`.
+   */
+  deleteHook(hook: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/hooks/${hook}`, keyed: true }, options);
+  }
+
+  /**
+   * Shows a hook
+   *
+   * Permission: `iam:webhooks:read`.
+   */
+  getHook(hook: string, options?: c.ReadOptions): c.Call<t.Hook> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/hooks/${hook}`, response: "json" }, options);
+  }
+
+  /**
+   * Shows the recent outcomes and the latency of a hook
+   *
+   * They come from all nodes, with a delay of a few seconds. Permission: `iam:webhooks:read`.
+   */
+  getHookCalls(hook: string, options?: c.ReadOptions): c.Call<t.HookCalls> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/hooks/${hook}/calls`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the hooks
+   *
+   * They are ordered by name. There are at most 20, in one page. Permission: `iam:webhooks:read`.
+   */
+  listHooks(options?: c.ReadOptions): c.Call<t.HookPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/hooks`, response: "json" }, options);
+  }
+
+  /**
+   * Rotates a hook's signing secret
+   *
+   * For 24 hours, requests are also signed with the old one. Permission: `*`.
+   */
+  replaceHookSecret(hook: string, options?: c.WriteOptions): c.Call<t.HookSecret> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/hooks/${hook}/secret`, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Creates a hook, or replaces its settings
+   *
+   * Its URL receives a `HookRequest`, and responds with 204 or a `HookResponse`. Requests are signed with the
+   * `secret` (Standard Webhooks), which is shown only when the hook is created. At most 3 hooks apply to one point
+   * and application. Permission: `*`.
+   */
+  setHook(hook: string, body: t.HookSettings, options?: c.ConditionalOptions): c.Call<t.Hook> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/hooks/${hook}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Calls a hook for a user, and shows the request and the response
+   *
+   * It works in every state. Nobody is registered or signed in, and the request has `"test": true`. Permission:
+   * `*`.
+   */
+  testHook(hook: string, body: t.HookTestRequest, options?: c.WriteOptions): c.Call<t.TestedHook> {
+    return this.call({ method: "POST", path: () => path`/v1/accounts/${this.account}/hooks/${hook}/test`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
    * Activates a key for a SAML identity provider
    *
    * It signs requests from now on, and is offered for encryption. All keys decrypt. Permission: `*`.

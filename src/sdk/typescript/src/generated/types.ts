@@ -2509,6 +2509,218 @@ export interface Holders {
   truncated: boolean;
 }
 
+/** A signed request to your service, whose response a registration, a sign-in or a token waits for. */
+export interface Hook {
+  /** The applications that it applies to. A `registration` hook has none. */
+  applications?: HookApplications;
+  /** When it was created (RFC 3339). */
+  created_at: string;
+  /** The name of the custom header that requests carry. Its value is never shown. */
+  header_name?: string;
+  /** Its name, which cannot be changed. */
+  name: string;
+  /** What a failure does: `deny` or `allow`. */
+  on_failure: string;
+  /** When it is called: `registration`, `sign_in` or `token`. */
+  point: string;
+  /** The origins to which a `sign_in` hook may send the browser. */
+  redirect_origins: string[];
+  /** The signing secret, with which the receiver verifies requests. Only the response that creates the hook has it. */
+  secret?: string;
+  /** `report_only`, `enforced` or `paused`. */
+  state: string;
+  /** How long a response may take, in milliseconds. */
+  timeout_ms: number;
+  /** When it was last changed (RFC 3339). */
+  updated_at: string;
+  /** The URL that receives the requests. */
+  url: string;
+}
+
+/** `"all"`, or a list of 1 to 100 client IDs. */
+export type HookApplications = string | string[];
+
+/** One call of a hook. */
+export interface HookCall {
+  /** The client ID. */
+  application?: string;
+  /** When it began (RFC 3339). */
+  at: string;
+  /** How long it took, in milliseconds. Missing if no request was sent. */
+  duration_ms?: number;
+  /** Why it has failed. */
+  error?: string;
+  /** `continued`, `denied`, `redirected` or `failed`. */
+  outcome: string;
+}
+
+/** The calls of a hook. The numbers are those of the last 24 hours. */
+export interface HookCalls {
+  /** How many responded with 204, or with values. */
+  continued: number;
+  /** How many denied. */
+  denied: number;
+  /** How many failed. */
+  failed: number;
+  /** Since when a node calls it only once a second, after five failures in a row (RFC 3339). */
+  failing_since?: string;
+  /** The highest latency, in milliseconds. */
+  max_ms?: number;
+  /** The mean latency, in milliseconds. */
+  mean_ms?: number;
+  /** The last five calls of each outcome, the newest first. */
+  recent: HookCall[];
+  /** How many redirected. */
+  redirected: number;
+}
+
+/** What a hook is asked about. */
+export interface HookData {
+  /** The account's ID. */
+  account: string;
+  /** The assurance of the sign-in: `aal1`, `aal2` or `phr`. */
+  acr: string | null;
+  /** The IP address of the browser or the client. */
+  address: string | null;
+  /** The client ID. A registration has one only if it began at an application. */
+  application: string | null;
+  /** The protocol, or the way of the registration. */
+  flow: HookFlow;
+  /** At the token endpoint: the `grant_type`. */
+  grant: string | null;
+  /** The language of the page, or else that of the user. */
+  language: string | null;
+  /** The organization of the sign-in, or the one that registers the user or is being created. */
+  organization: HookOrganization | null;
+  /** The ID of the identity provider at which the user has signed in. */
+  provider: string | null;
+  /** The APIs that the token is for. */
+  resources: string[];
+  /** The requested scopes. */
+  scopes: string[];
+  /** The ID of the service account that the token is for. */
+  service_account: string | null;
+  /** Whether an administrator is testing the hook. */
+  test: boolean;
+  /** `null` for a service account. */
+  user: HookUser | null;
+}
+
+/** A denial by a hook. */
+export interface HookDenial {
+  /** Plain text for the user: at most 300 characters. */
+  message?: string | null;
+}
+
+/** The protocol of a sign-in or a token, or the way in which a user registers. */
+export type HookFlow = "oidc" | "device" | "saml" | "forward_auth" | "ldap" | "self_registration" | "provider" | "organization_sign_up" | "organization_invitation" | "organization_scim";
+
+/** An organization, as a hook sees it. */
+export interface HookOrganization {
+  /** Its attributes. */
+  attributes: { [key: string]: unknown };
+  /** Its ID. */
+  id: string;
+  /** Its name. */
+  name: string;
+  /** Its slug. */
+  slug: string;
+}
+
+/** A page of a list. */
+export interface HookPage {
+  /** The items on this page. */
+  items: Hook[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** The body that a hook receives. It is signed as Standard Webhooks specifies. */
+export interface HookRequest {
+  /** What the hook is asked about. */
+  data: HookData;
+  /** When it was sent (RFC 3339). */
+  timestamp: string;
+  /** `hook.registration`, `hook.sign_in` or `hook.token`. */
+  type: string;
+}
+
+/**
+ * The body of a hook's response with status 200. It has exactly one of these fields. To continue without any,
+ * respond with 204.
+ */
+export interface HookResponse {
+  /** Denies the registration, the sign-in or the token. */
+  deny?: HookDenial | null;
+  /**
+   * From a `sign_in` hook: a URL at one of its `redirect_origins`. The browser goes there, with `continue` in the
+   * query.
+   */
+  redirect?: string | null;
+  /** From a `token` hook: at most 2 KiB of values, which claim mappings and SAML attributes read as `hook.KEY`. */
+  values?: { [key: string]: unknown } | null;
+}
+
+/** A new signing secret. */
+export interface HookSecret {
+  /** The signing secret, with which the receiver verifies requests. It is shown only once. */
+  secret: string;
+}
+
+/** The settings of a hook. */
+export interface HookSettings {
+  /** Required, except for `registration`. A `token` hook also applies if one of these owns a requested resource. */
+  applications?: HookApplications | null;
+  /**
+   * A custom header for every request; `null` removes it. If the field is absent, the stored one stays, but not
+   * with a new `url`.
+   */
+  header?: WebhookHeader | null;
+  /** What a failure does: `deny` (the default) or `allow`. */
+  on_failure?: "deny" | "allow" | null;
+  /** When it is called: `registration`, `sign_in` or `token`. */
+  point: "registration" | "sign_in" | "token";
+  /** The origins to which a `sign_in` hook may send the browser, such as `https://portal.example.com`: at most 10. */
+  redirect_origins?: string[];
+  /**
+   * `report_only` (the default) is called and recorded, but not awaited. `enforced` decides, and `paused` is not
+   * called.
+   */
+  state?: "report_only" | "enforced" | "paused" | null;
+  /** How long a response may take: 100 to 2000 milliseconds. Default: 1000. */
+  timeout_ms?: number | null;
+  /** The `https` URL that receives the requests: at most 2000 characters. */
+  url: string;
+}
+
+/** The sign-in or registration to test a hook with. */
+export interface HookTestRequest {
+  /** The client ID. Default: the first of the hook's `applications`. */
+  application?: string | null;
+  /** The user's ID, username or email address, or `me`. For a `registration` hook, any email address. */
+  user: string;
+}
+
+/** The user of a sign-in, or what is known about a new one. */
+export interface HookUser {
+  /** What administrators and directories have stored about the user. */
+  attributes: { [key: string]: unknown };
+  /** The email address. */
+  email: string | null;
+  /** Whether the address is known to be the user's. */
+  email_verified: boolean;
+  /** The user's given name. */
+  first_name: string | null;
+  /** The names of all groups, also through other groups. Empty after a sign-in at an organization's provider. */
+  groups: string[];
+  /** `null` for a user who does not exist yet. */
+  id: string | null;
+  /** The user's family name. */
+  last_name: string | null;
+  /** The username. */
+  name: string | null;
+}
+
 /** A user's account at an identity provider. */
 export interface Identity {
   /** When it was linked (RFC 3339). */
@@ -7306,6 +7518,27 @@ export interface TestSms {
   phone: string;
 }
 
+/** A call of a hook. */
+export interface TestedHook {
+  /**
+   * The body of the response, as text. An invalid one is withheld if the hook has a custom header, which it might
+   * echo.
+   */
+  body?: string;
+  /** How long it took, in milliseconds. */
+  duration_ms: number;
+  /** Why the call has failed. */
+  error?: string;
+  /** `continued`, `denied`, `redirected` or `failed`. */
+  outcome: string;
+  /** The body of the request. */
+  request: HookRequest;
+  /** The same as JSON, if it is valid. */
+  response?: HookResponse;
+  /** The status of the response, if there was one. */
+  status?: number;
+}
+
 /** The result of a test. */
 export interface TestedIdentityProvider {
   /** What was found, or what is wrong. */
@@ -7433,6 +7666,8 @@ export interface TokenPreview {
 
 /** The sign-in to preview. */
 export interface TokenPreviewRequest {
+  /** Sample values for the mappings from `hook.KEY`, because no hook is called: at most 2 KiB. */
+  hook_values?: { [key: string]: unknown } | null;
   /** The API that the access token is for. Default: the client's `default_resource`. */
   resource?: string | null;
   /** The requested scopes, separated by spaces. Default: the client's `default_scopes`. */
