@@ -3,13 +3,17 @@
 use super::Api;
 use super::call::Call;
 use crate::app::Caller;
+use crate::domain::audit::Observation;
 use crate::domain::binding::Target;
+use crate::domain::condition::report;
+use crate::domain::decision::Verdict;
 use crate::domain::{Permission, Principal};
 
 /// The event and the target of a question's record.
 pub struct Checked {
     event: &'static str,
     target: String,
+    detail: String,
 }
 
 impl Checked {
@@ -17,10 +21,8 @@ impl Checked {
     pub fn decision(about: Option<Principal>, permission: &Permission, on: Option<&Target>) -> Self {
         let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
         match on {
-            Some(on) => {
-                Self { event: "check.resource", target: format!("{} {permission} for {who}", on.escaped()) }
-            }
-            None => Self { event: "check.permission", target: format!("{permission} for {who}") },
+            Some(on) => Self::new("check.resource", format!("{} {permission} for {who}", on.escaped())),
+            None => Self::new("check.permission", format!("{permission} for {who}")),
         }
     }
 
@@ -29,7 +31,7 @@ impl Checked {
         if on.is_some() {
             return Self::subjects(permission, on);
         }
-        Self { event: "check.who-can", target: permission.to_string() }
+        Self::new("check.who-can", permission.to_string())
     }
 
     pub(super) fn subjects(permission: &Permission, on: Option<&Target>) -> Self {
@@ -46,12 +48,32 @@ impl Checked {
     }
 
     const fn search(target: String) -> Self {
-        Self { event: "check.search", target }
+        Self::new("check.search", target)
+    }
+
+    const fn new(event: &'static str, target: String) -> Self {
+        Self { event, target, detail: String::new() }
+    }
+
+    /// Names the failed conditions, whose reports then count the check.
+    pub(super) fn with_verdict(self, verdict: &Verdict) -> Self {
+        Self { detail: report::describe_failed(verdict), ..self }
+    }
+
+    pub(super) fn with_invalid_token(self) -> Self {
+        Self { detail: "invalid token".to_owned(), ..self }
+    }
+
+    /// The decision is not that of the stored conditions.
+    #[must_use]
+    pub fn with_draft(self) -> Self {
+        Self { detail: "with a draft condition".to_owned(), ..self }
     }
 
     /// `is_yes`: access was allowed, or something was found.
     pub fn record(self, api: &Api, call: &Call, caller: &Caller, is_yes: bool) {
-        api.saw(call, caller.asks(), self.event, self.target, is_yes);
+        let seen = call.seen(caller.actor(), self.event, self.target, is_yes);
+        api.app.observe(caller.account(), Observation { detail: self.detail, ..seen });
     }
 }
 

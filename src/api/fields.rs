@@ -59,6 +59,7 @@ field_types! {
         HookPointText {"enum": ["registration", "sign_in", "token"]}
         HookFailureText {"enum": ["deny", "allow"]}
         HookStateText {"enum": ["report_only", "enforced", "paused"]}
+        ConditionOperatorText {"enum": ["eq", "ne", "lt", "le", "gt", "ge", "in", "not_in", "in_network", "absent"]}
         PasswordSourceKindText {"enum": ["cognito", "okta", "oauth", "http"]}
         SmsGatewayKindText {"enum": ["http", "twilio"]}
         PolicyRequirementText {"enum": ["aal2", "phr", "deny"]}

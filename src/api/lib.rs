@@ -31,6 +31,7 @@ pub mod ocsf;
 pub mod openid;
 pub mod people;
 pub mod permissions;
+pub mod properties;
 pub mod recipes;
 pub mod reply;
 pub mod rodmena;

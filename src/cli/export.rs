@@ -117,10 +117,22 @@ pub(super) async fn run(args: &ExportArgs) -> Result<(), Failure> {
             "! Left out: the access rule of {clients}. Such clients {result}. Search the file for {ACCESS_RULE_LEFT_OUT}."
         );
     }
+    if format != ExportFormat::Conclave && has_enforced_conditions(&mut remote).await {
+        let _ = writeln!(
+            stderr,
+            "! Left out: the conditions on permissions. In the other system, the roles grant more."
+        );
+    }
     if args.with_passwords {
         let _ = writeln!(stderr, "{WITHOUT_POLICIES}");
     }
     Ok(())
+}
+
+/// An older cluster has neither the route nor a condition.
+async fn has_enforced_conditions(remote: &mut Remote) -> bool {
+    let listed = remote.call(|account| async move { account.conditions().list().await }).await;
+    listed.is_ok_and(|all| all.value.items.iter().any(|one| one.settings.state == "enforced"))
 }
 
 async fn download_changes(args: &ExportArgs) -> Result<(), Failure> {

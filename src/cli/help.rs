@@ -15,7 +15,7 @@ const CHAPTERS: [(&str, &[Topic]); 3] = [
         &[
             ("Your session", &["login", "logout", "whoami", "context"]),
             ("Identities", &["user", "group", "organization", "role", "service-account", "credentials"]),
-            ("Access", &["app", "policy", "network", "resource", "access", "request", "review"]),
+            ("Access", &["app", "policy", "network", "resource", "condition", "access", "request", "review"]),
             ("Connections", &["provider", "scim", "import", "export"]),
             ("Monitoring", &["audit", "alert", "webhook"]),
             ("Account", &["account", "theme", "hook", "config", "api"]),

@@ -226,9 +226,11 @@ fn summary(page: &Page<'_>, name: &RoleName) -> Result<String, Problem> {
     let found = role::find(page.view, page.account, name)?;
     let permissions = found.map_or_default(|row| row.value.permissions);
     let named: Vec<&str> = permissions.iter().take(NAMED).map(Permission::as_str).collect();
-    Ok(match permissions.len() - named.len() {
+    let listed = match permissions.len() - named.len() {
         0 if named.is_empty() => "No permissions".to_owned(),
         0 => named.join(", "),
         more => format!("{} and {more} more", named.join(", ")),
-    })
+    };
+    let is_conditional = crate::domain::condition::restricts_role(page.view, page.account, name)?;
+    Ok(if is_conditional { format!("{listed} · under a condition") } else { listed })
 }

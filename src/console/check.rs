@@ -2,6 +2,7 @@
 //!
 //! No answer decides anything itself: see [`crate::domain::decision`].
 
+mod conditions;
 mod export;
 mod holders;
 mod input;
@@ -21,12 +22,17 @@ use super::members::{FieldInput, Somebody, find, quoted};
 use super::page::{Page, page};
 use super::picker::{self, Picker, PickerField};
 use crate::api::{Answer, Route};
+use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::authority::permission;
 use crate::domain::binding::Target;
+use crate::domain::condition;
+use crate::domain::decision::{Inputs, Question};
 use crate::domain::{GroupId, Permission, Principal, RoleName};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
+use conditions::{ConditionOutcome, read_values};
+pub(super) use conditions::{Trial, TrialResult};
 use input::{known_to, read, read_resource, unheard_of};
 use reachable::Reachable;
 
@@ -45,6 +51,8 @@ struct CheckPage {
     who: FieldInput,
     permission: FieldInput,
     resource: FieldInput,
+    /// `None` if no condition could read them.
+    values: Option<FieldInput>,
     /// Similar names that the user may have meant, each with the URL of the corrected question.
     resolved: Vec<(String, String)>,
     answer: Option<CheckResult>,
@@ -66,6 +74,7 @@ struct CheckResult {
     explanation: Option<(&'static str, Assignments)>,
     /// Roles that have the permission, but not the principal.
     other_roles: Vec<RoleName>,
+    conditions: Vec<ConditionOutcome>,
     reachable: Option<Reachable>,
     rows: Vec<Row>,
     /// Who has the permission on the resource, on an ancestor, or on one of their types.
@@ -82,6 +91,8 @@ struct Row {
     name: String,
     /// The roles that grant the permission.
     roles: Vec<Source>,
+    /// Only for a permission: whether an enforced condition restricts it.
+    is_conditional: bool,
 }
 
 #[derive(Clone)]
@@ -98,6 +109,8 @@ struct CheckQuery {
     who: Option<String>,
     permission: Option<String>,
     resource: Option<String>,
+    /// The properties and the context, as JSON.
+    values: Option<String>,
     /// Where the previous page of resources ended.
     after: Option<String>,
 }
@@ -121,14 +134,15 @@ impl Source {
 
 async fn check(page: &Page<'_>) -> Answer {
     let permit = page.permit::<Check>()?;
-    let CheckQuery { who, permission, resource, after } = picker::read_query(page)?;
+    let CheckQuery { who, permission, resource, values, after } = picker::read_query(page)?;
     let all = known_to(page)?;
     let resolved = who.as_deref().map(|who| find(page, who)).transpose()?.transpose();
     let resource = resource.filter(|text| !text.trim().is_empty());
     let target = resource.as_deref().map(|text| read_resource(page, text)).transpose();
     let on = target.as_ref().ok().and_then(Option::as_ref);
     let requested = permission.as_deref().map(|text| read(text, on, &all)).transpose();
-    let is_wrong = resolved.is_err() || requested.is_err() || target.is_err();
+    let inputs = read_values(page, values.as_deref().unwrap_or_default());
+    let is_wrong = resolved.is_err() || requested.is_err() || target.is_err() || inputs.is_err();
     let status = if is_wrong { StatusCode::UNPROCESSABLE_ENTITY } else { StatusCode::OK };
     let input = |text: Option<String>| FieldInput { text: text.unwrap_or_default(), ..FieldInput::default() };
     let asked = (resolved.as_ref().ok().copied().flatten(), requested.as_ref().ok().and_then(Option::as_ref));
@@ -144,35 +158,32 @@ async fn check(page: &Page<'_>) -> Answer {
         who: input(who),
         permission: input(permission),
         resource: input(resource),
+        values: (values.is_some() || condition::has_any(page.view, page.account)).then(|| input(values)),
         resolved: Vec::new(),
         answer: None,
         api: same_by_api(asked.0, asked.1),
         api_body,
         known: Vec::new(),
     };
-    match (resolved, requested, target) {
-        (Ok(who), Ok(requested), Ok(on)) => {
+    match (resolved, requested, target, inputs) {
+        (Ok(who), Ok(requested), Ok(on), Ok(inputs)) => {
             template.permission.nearest =
                 requested.as_ref().and_then(|requested| unheard_of(requested, &all));
-            template.answer = match (who, requested) {
-                (Some(who), Some(requested)) => Some(match on.as_ref().filter(|on| !on.is_single()) {
-                    Some(all) => reachable::list(page, &permit, (who, &requested), all, after).await?,
-                    None => verdict::check(page, &permit, &who, &requested, on.as_ref()).await?,
-                }),
-                (None, Some(requested)) => Some(holders::list(page, &permit, &requested, on.as_ref()).await?),
-                (Some(who), None) => Some(permissions::list(page, &permit, &who, on.as_ref()).await?),
-                (None, None) => None,
-            };
+            template.answer = answer(page, &permit, (who, requested, on), &inputs, after).await?;
         }
-        (who, requested, on) => {
+        (who, requested, on, inputs) => {
             template.who = who.err().unwrap_or(template.who);
             template.permission = requested.err().unwrap_or(template.permission);
             template.resource = on.err().unwrap_or(template.resource);
+            template.values = inputs.err().or(template.values);
         }
     }
     let on = template.resource.text.clone();
+    let values = template.values.as_ref().map(|input| input.text.clone()).filter(|text| !text.is_empty());
     let ask = |who: &str, requested: &str| {
-        format!("?{}", encode(&[("who", who), ("permission", requested), ("resource", &on)]))
+        let mut pairs = vec![("who", who), ("permission", requested), ("resource", &on)];
+        pairs.extend(values.as_deref().map(|json| ("values", json)));
+        format!("?{}", encode(&pairs))
     };
     if let Some(who) = template.who.nearest.take() {
         template.resolved.push((who.clone(), ask(&who, &template.permission.text)));
@@ -183,6 +194,29 @@ async fn check(page: &Page<'_>) -> Answer {
     template.picker.set_error(template.who.error.take());
     template.known = all.into_iter().take(MOST).collect();
     page.render(status, &template)
+}
+
+/// The fields that are filled choose the answer.
+async fn answer(
+    page: &Page<'_>,
+    permit: &Permit<Check>,
+    (who, requested, on): (Option<Principal>, Option<Permission>, Option<Target>),
+    inputs: &Inputs,
+    after: Option<String>,
+) -> Result<Option<CheckResult>, Problem> {
+    let resource = on.as_ref();
+    Ok(Some(match (&who, &requested) {
+        (Some(principal), Some(permission)) => {
+            let question = Question { principal, permission, resource, inputs };
+            match resource.filter(|on| !on.is_single()) {
+                Some(all) => reachable::list(page, permit, question, all, after).await?,
+                None => verdict::check(page, permit, question).await?,
+            }
+        }
+        (None, Some(requested)) => holders::list(page, permit, (requested, resource), inputs).await?,
+        (Some(who), None) => permissions::list(page, permit, who, resource).await?,
+        (None, None) => return Ok(None),
+    }))
 }
 
 /// The AuthZEN endpoint (`None` for `check`) and the body of the same question about a resource, if it asks anything.

@@ -88,6 +88,9 @@ fn object_in_path(page: &Page<'_>) -> Option<Object> {
             Object::Provider(found.ok()??.value.reference())
         }
         "directories" => Object::Directory(value("directory").parse().ok()?),
+        "conditions" => {
+            Object::Condition(crate::domain::condition::ConditionName::parse(value("condition")).ok()?)
+        }
         "hooks" => Object::Hook(crate::domain::hook::HookName::parse(value("hook")).ok()?),
         "themes" => Object::Theme(crate::domain::openid::theme::ThemeName::parse(value("theme")).ok()?),
         "networks" => Object::Network(NetworkName::parse(value("network")).ok()?),
@@ -111,6 +114,7 @@ fn by_kind(objects: Vec<OwnedObject>) -> Vec<KindRow> {
             Object::Client(_) => ("Applications", format!("applications/{name}")),
             Object::Provider(_) => ("Identity providers", format!("identity-providers/{name}")),
             Object::Directory(id) => ("SCIM clients", format!("directories/{id}")),
+            Object::Condition(_) => ("Conditions", format!("conditions/{name}")),
             Object::Hook(_) => ("Hooks", format!("hooks/{name}")),
             Object::Theme(_) => ("Themes", format!("themes/{name}")),
             Object::Network(_) => ("Networks", format!("networks/{name}")),

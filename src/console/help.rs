@@ -65,6 +65,8 @@ const TOPICS: &[(&str, &str)] = &[
     ("/access-requests", "docs/administer/access-requests.md"),
     ("/resource", "docs/administer/roles-on-resources.md"),
     ("/new-resource", "docs/administer/roles-on-resources.md"),
+    ("/conditions", "docs/administer/conditions.md"),
+    ("/new-condition", "docs/administer/conditions.md"),
     ("/check", "docs/administer/roles-on-resources.md"),
     ("/identity-providers", "docs/administer/identity-providers.md"),
     ("/new-identity-provider", "docs/administer/identity-providers.md"),

@@ -23,6 +23,7 @@ mod bulk;
 mod calendar;
 mod check;
 mod cluster;
+mod conditions;
 mod configurations;
 mod confinement;
 mod controls;
@@ -135,6 +136,7 @@ pub fn routes() -> Vec<Route> {
         alerts::routes(),
         webhooks::routes(),
         hooks::routes(),
+        conditions::routes(),
         mail::routes(),
         sms::routes(),
         branding::routes(),

@@ -29,7 +29,8 @@ pub use authentication::{
     alert, credential, factor, hook, hosted, key, lockout, policy, session, sign_in, status_list, subject_key,
 };
 pub use authorization::{
-    access_policy, authority, binding, decision, delegation, effective, membership, resource, role, workflow,
+    access_policy, authority, binding, condition, decision, delegation, effective, membership, resource,
+    role, workflow,
 };
 use engine::{apply, expectation, guard, nesting, rejection, rule};
 pub use engine::{compatibility, console, leader_work, level, purge, rows, upkeep};
@@ -394,6 +395,8 @@ pub enum Action {
     Theme(openid::theme::ThemeCommand),
     /// Hooks, the values that they supply, and their calls.
     Hook(hook::HookCommand),
+    /// Conditions on permissions.
+    Condition(condition::ConditionCommand),
 }
 
 /// The reply to a command that succeeded. All other results can be read at its revision.

@@ -409,7 +409,7 @@ impl From<Rejection> for Problem {
             | Rejection::ResourceCycle
             | Rejection::ResourceHasChildren
             | Rejection::TooManyAncestors
-            | Rejection::NetworkInUse(_) | Rejection::AlreadyRequested | Rejection::AlreadyMember | Rejection::AlreadyDecided
+            | Rejection::NetworkInUse(_) | Rejection::NetworkInCondition(_) | Rejection::AlreadyRequested | Rejection::AlreadyMember | Rejection::AlreadyDecided
             | Rejection::RevocationPending
             | Rejection::IdentityTaken
             | Rejection::LastCredential

@@ -26,7 +26,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use serde::Serialize;
 
 use crate::hash::Hash;
-use crate::{Binding, Client, Group, HashKey, Membership, Organization, Password, Role, User};
+use crate::{Binding, Client, Condition, Group, HashKey, Membership, Organization, Password, Role, User};
 pub use keycloak::RealmName;
 pub use ldif::Domain;
 pub use received::{Received, Totals};
@@ -135,6 +135,7 @@ pub enum Entry<'a> {
     Group(&'a Group),
     /// Only LDIF needs these: the other formats list the groups of each user.
     Member(Member<'a>),
+    Condition(&'a Condition),
     Client(&'a Client),
     HashKey(&'a HashKey),
     User(ExportedUser<'a>),

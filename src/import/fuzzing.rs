@@ -84,6 +84,7 @@ fn check(contents: &[&[u8]], format: Option<Format>) -> Result<Vec<Item>, Error>
             | Item::Organization(_)
             | Item::Membership(_)
             | Item::Binding(_)
+            | Item::Condition(_)
             | Item::Client(_)
             | Item::HashKey(_) => {
                 continue;

@@ -17,6 +17,7 @@ pub enum Item {
     /// Follows its organization.
     Membership(Membership),
     Binding(Binding),
+    Condition(Condition),
     Client(Client),
     HashKey(HashKey),
     Problem(Problem),
@@ -208,6 +209,17 @@ pub struct Membership {
     pub is_administrator: bool,
     /// In milliseconds since 1970.
     pub expires_at: Option<u64>,
+}
+
+/// A condition on permissions. Only from the format `conclave`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Condition {
+    pub position: Position,
+    pub name: String,
+    pub permissions: Vec<String>,
+    /// As the API writes the tests, but with the names of groups.
+    pub any: Vec<Vec<serde_json::Map<String, serde_json::Value>>>,
+    pub state: String,
 }
 
 /// A role on a resource, or with an end. Only from the format `conclave`.

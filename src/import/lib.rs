@@ -45,8 +45,8 @@ use source::Source;
 pub use carried::{Carried, NoPassword};
 pub use end_date::EndDates;
 pub use item::{
-    AwaitedPassword, Binding, Client, EmailState, Grantee, Group, HashKey, Identity, Item, Manages,
-    Membership, Organization, Password, Position, Problem, Role, Secret, Unstated, User,
+    AwaitedPassword, Binding, Client, Condition, EmailState, Grantee, Group, HashKey, Identity, Item,
+    Manages, Membership, Organization, Password, Position, Problem, Role, Secret, Unstated, User,
 };
 pub use table::{ColumnPreview, Doubt, FieldChoice, Preview};
 pub use text::split_name;

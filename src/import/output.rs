@@ -154,9 +154,12 @@ fn size(item: &Item) -> (usize, usize) {
         Item::Group(group) => names(&group.parents, &group.roles),
         Item::Problem(problem) => (0, problem.login.len() + problem.detail.len()),
         Item::Membership(membership) => (1, membership.login.len()),
-        Item::Role(_) | Item::Organization(_) | Item::Binding(_) | Item::Client(_) | Item::HashKey(_) => {
-            (0, 0)
-        }
+        Item::Role(_)
+        | Item::Organization(_)
+        | Item::Binding(_)
+        | Item::Condition(_)
+        | Item::Client(_)
+        | Item::HashKey(_) => (0, 0),
     }
 }
 

@@ -20,7 +20,7 @@ pub(super) const FARID: Employee = Employee(6);
 /// Becomes an administrator through a group, and has no MFA.
 const KENJI: Employee = Employee(11);
 /// Works in Finance, helps Platform for a month, and is denied Vault afterwards.
-const CARLA: Employee = Employee(3);
+pub(super) const CARLA: Employee = Employee(3);
 /// Is an administrator through a group, for a few more days.
 pub(super) const TEMPORARY_ADMINISTRATOR: Employee = Employee(12);
 /// Leads Data and Platform, without any administrative permission.

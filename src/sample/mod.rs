@@ -54,6 +54,7 @@ async fn replay(node: &Node, clock: &RewoundClock, password: &Secret<String>) ->
     administrator.connect_aws().await?;
     administrator.allow_requests(&staff).await?;
     administrator.register_records().await?;
+    administrator.create_conditions().await?;
     administrator.connect_pipeline().await?;
     let mut changes = CHANGES.iter().peekable();
     let mut ago = DAYS * DAY_MINUTES;

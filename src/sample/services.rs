@@ -1,15 +1,16 @@
-//! What the company's services use: records in folders with roles on them, and a pipeline that stores no secret.
+//! What the company's services use: records in folders with roles and conditions on them, and a pipeline that stores no secret.
 
 use serde_json::{Value, json};
 
 use super::administrator::Administrator;
-use super::company::ALL_STAFF;
+use super::company::{ALL_STAFF, CARLA};
 use super::{DAY_MINUTES, MINUTE_MS};
 use crate::cli::Failure;
 use crate::clock::{Clock, LogTime, SystemClock, rfc3339};
 
 const READER: &str = "records-reader";
 const WRITER: &str = "records-writer";
+const REFUNDER: &str = "refunder";
 
 /// The type, the ID, the title, and the folders that contain it.
 const RESOURCES: [(&str, &str, &str, &[&str]); 11] = [
@@ -48,7 +49,12 @@ impl Administrator {
         for (kind, id, title, folders) in RESOURCES {
             let parents: Vec<Value> =
                 folders.iter().map(|folder| json!({"type": "folder", "id": folder})).collect();
-            let resource = json!({"parents": parents, "attributes": {"title": title}});
+            let attributes = match id {
+                "annual-budget" => json!({"title": title, "owner": CARLA.email()}),
+                "office-lease" => json!({"title": title, "status": "archived"}),
+                _ => json!({"title": title}),
+            };
+            let resource = json!({"parents": parents, "attributes": attributes});
             self.send("PUT", &format!("resources/{kind}/{id}"), resource).await?;
         }
 
@@ -62,6 +68,34 @@ impl Administrator {
         let binding =
             json!({"principal": "groups/Sales", "role": WRITER, "on": "folder/contracts", "expires_at": end});
         self.send("POST", "bindings", binding).await.map(drop)
+    }
+
+    /// The roles of the records, and the groups, must exist.
+    pub(super) async fn create_conditions(&self) -> Result<(), Failure> {
+        let role =
+            json!({"name": REFUNDER, "description": "Refunds orders", "permissions": ["order:refund"]});
+        self.send("POST", "roles", role).await?;
+        for group in ["groups/Support", "groups/Finance"] {
+            self.send("POST", "bindings", json!({"principal": group, "role": REFUNDER, "on": "order/*"}))
+                .await?;
+        }
+
+        let is_own = json!({"path": "resource.owner", "op": "eq", "other": "subject.email"});
+        let is_live = json!({"path": "resource.status", "op": "ne", "value": "archived"});
+        let is_small = json!({"path": "action.amount", "op": "le", "value": 500});
+        for (name, permission, any) in [
+            ("own-records", "record:write", json!([[is_own], [{"path": "resource.owner", "op": "absent"}]])),
+            (
+                "archived-is-read-only",
+                "record:write",
+                json!([[is_live], [{"path": "resource.status", "op": "absent"}]]),
+            ),
+            ("refund-limit", "order:refund", json!([[is_small], [{"group": "Finance"}]])),
+        ] {
+            let condition = json!({"permissions": [permission], "any": any, "state": "enforced"});
+            self.send("PUT", &format!("conditions/{name}"), condition).await?;
+        }
+        Ok(())
     }
 
     /// The issuer's key is pasted, so no host is ever asked. Nobody has its private half.

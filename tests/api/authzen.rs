@@ -2,6 +2,7 @@
 
 mod callers;
 mod certification;
+mod conditions;
 mod interop;
 mod paging;
 mod subjects;

@@ -6,6 +6,7 @@ mod access_reviews;
 mod alerts;
 mod app_passwords;
 mod applications;
+mod conditions;
 mod configuration;
 mod directories;
 mod factors;
@@ -181,6 +182,7 @@ async fn a_node_answers_as_the_document_says() {
     factors::ask_all(&mut asker).await;
     applications::ask_all(&mut asker).await;
     hooks::ask_all(&mut asker).await;
+    conditions::ask_all(&mut asker).await;
     themes::ask_all(&mut asker).await;
     themes::ask_for_own_page(&mut asker).await;
     factors::ask_passkeys(&mut asker).await;

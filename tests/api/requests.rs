@@ -156,6 +156,9 @@ impl Things {
             self.renew_provisioning(client, route).await;
             return;
         }
+        if route.pattern.contains("{condition}") {
+            return renew_condition(client, &self.account).await;
+        }
         if route.pattern.contains("{hook}") {
             return renew_hook(client, &self.account).await;
         }
@@ -342,6 +345,7 @@ impl Things {
             .replace("{list}", "00000000000000000000000000000000")
             .replace("{mail}", "1-0")
             .replace("{network}", "sample")
+            .replace("{condition}", "sample")
             .replace("{hook}", "sample")
             .replace("{theme}", "sample")
             .replace("files/{file}", "files/logo.png")
@@ -414,6 +418,9 @@ impl Things {
                 json!({"items": [{"id": "1-u-00000000-0000-4000-8000-000000000000", "decision": "keep"}]})
             }
             ("POST", "sign-in-requests/{handle}/complete") => json!({"keep_signed_in": false}),
+            ("PUT", "conditions/{condition}") => {
+                json!({"permissions": ["sample:write"], "any": [[{"path": "context.b", "op": "absent"}]]})
+            }
             ("PUT", "hooks/{hook}") => {
                 json!({"point": "registration", "url": format!("{}new", support::receiver::receiver()), "state": "paused"})
             }
@@ -618,6 +625,13 @@ async fn renew_access_policy(client: &Client, account: &Account) {
     ] {
         assert!(account.send(client, 0, "PUT", path, body).await.status < 300);
     }
+}
+
+/// It differs from the sample request.
+async fn renew_condition(client: &Client, account: &Account) {
+    let condition =
+        json!({"permissions": ["sample:write"], "any": [[{"path": "context.a", "op": "absent"}]]});
+    assert!(account.send(client, 0, "PUT", "/conditions/sample", condition).await.status < 300);
 }
 
 /// It is paused, so that no sample calls it, and differs from the sample request.

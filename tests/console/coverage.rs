@@ -152,6 +152,9 @@ async fn furnish(cluster: &Own, account: &Account) {
     customer.create_group(cluster).await;
     let domains = format!("/organizations/{}/domains", customer.id);
     account.send(cluster, 0, "POST", &domains, json!({"domain": "pending.test"})).await.is(201);
+    let condition =
+        json!({"permissions": ["sample:write"], "any": [[{"path": "context.a", "op": "absent"}]]});
+    account.send(cluster, 0, "PUT", "/conditions/sample", condition).await.is(201);
     let hook = json!({"point": "sign_in", "url": support::receiver::receiver(), "applications": "all", "state": "paused"});
     account.send(cluster, 0, "PUT", "/hooks/terms", hook).await.is(201);
     account.send(cluster, 0, "PUT", "/themes/shop", json!({})).await.is(201);

@@ -25,6 +25,7 @@ mod bulk;
 mod check;
 mod claims;
 mod cluster;
+mod conditions;
 mod coverage;
 mod credential_authors;
 mod delegation;

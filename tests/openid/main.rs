@@ -50,5 +50,6 @@ mod status_lists;
 mod step_up;
 mod strictness;
 mod themes;
+mod token_subjects;
 mod visitors;
 mod workloads;

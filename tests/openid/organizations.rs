@@ -27,7 +27,7 @@ pub(super) struct Product {
 }
 
 impl Product {
-    async fn new(settings: Value) -> Self {
+    pub(super) async fn new(settings: Value) -> Self {
         let world = World::new();
         let account = world.account().await;
         set_address(&world, &account).await;

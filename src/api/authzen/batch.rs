@@ -8,17 +8,19 @@ use utoipa::ToSchema;
 use warp::http::StatusCode;
 
 use super::caller::Evaluator;
-use super::evaluation::decide;
-use super::question::{Action, Ignored, Names, Resource, Subject};
+use super::evaluation::{Outcome, TokenContext, decide, decide_one};
+use super::question::{Action, Entity, Parts, Resource, Subject};
+use super::subject::{Denial, FoundSubject};
 use crate::call::Call;
 use crate::http::problem::Problem;
+use crate::properties::JsonProperties;
 use crate::signed::Signed;
 use crate::{Answer, Api, reply};
 
 const MAX_EVALUATIONS: usize = 200;
 
 /// Several evaluations, and their defaults.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Deserialize, ToSchema)]
 #[schema(as = EvaluationBatch)]
 pub(super) struct Batch {
     /// The subject of each item that has none.
@@ -30,10 +32,10 @@ pub(super) struct Batch {
     /// The resource of each item that has none.
     #[schema(value_type = Option<Resource>)]
     resource: Option<PartialEntity>,
-    /// The circumstances of the request. They do not affect the decisions, and are not logged.
-    #[expect(dead_code, reason = "bindings have no conditions")]
+    /// The context of each item that has none.
+    #[serde(default)]
     #[schema(value_type = Option<Object>)]
-    context: Option<Ignored>,
+    context: JsonProperties,
     /// At most 200 items. Without any, the defaults are one evaluation.
     #[schema(min_items = 0, max_items = 200)]
     evaluations: Option<Vec<Item>>,
@@ -42,10 +44,10 @@ pub(super) struct Batch {
 }
 
 /// One evaluation. Each of its fields replaces the default as a whole.
-#[derive(Debug, Default, Deserialize, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[schema(as = EvaluationItem)]
 struct Item {
-    /// The user or service account that the question is about.
+    /// The user, service account or access token that the question is about.
     #[schema(value_type = Option<Subject>)]
     subject: Option<PartialEntity>,
     /// What the subject wants to do.
@@ -54,26 +56,29 @@ struct Item {
     /// What the subject wants to access.
     #[schema(value_type = Option<Resource>)]
     resource: Option<PartialEntity>,
-    /// The circumstances of the request. They do not affect the decision, and are not logged.
-    #[expect(dead_code, reason = "bindings have no conditions")]
+    /// The circumstances of the request. Conditions read them as `context.KEY`. They are not logged.
     #[schema(value_type = Option<Object>)]
-    context: Option<Ignored>,
+    context: Option<JsonProperties>,
 }
 
 /// A subject or a resource.
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 struct PartialEntity {
     #[serde(rename = "type")]
     kind: Option<String>,
     id: Option<String>,
+    #[serde(default, deserialize_with = "JsonProperties::deserialize_any")]
+    properties: JsonProperties,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Deserialize)]
 struct PartialAction {
     name: Option<String>,
+    #[serde(default, deserialize_with = "JsonProperties::deserialize_any")]
+    properties: JsonProperties,
 }
 
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Deserialize, ToSchema)]
 #[schema(as = EvaluationOptions)]
 struct Options {
     /// When to stop. The default is `execute_all`.
@@ -101,6 +106,10 @@ pub(super) struct Decisions {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     decision: Option<bool>,
+    /// Only for a request without items, whose subject is an access token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    context: Option<TokenContext>,
 }
 
 #[derive(Serialize, ToSchema)]
@@ -108,42 +117,46 @@ pub(super) struct Decisions {
 struct ItemDecision {
     /// Whether the subject may perform the action.
     decision: bool,
-    /// Only for an incomplete item.
+    /// Only for an incomplete item, and for a denied access token.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    context: Option<ItemContext>,
+    context: Option<Denial>,
 }
 
-#[derive(Serialize, ToSchema)]
-#[schema(as = EvaluationItemContext)]
-struct ItemContext {
-    /// Why the item was not evaluated.
-    error: ItemError,
-}
+/// The outcome of an item, or why it is incomplete.
+type ItemOutcome = Result<Outcome, Problem>;
 
-#[derive(Serialize, ToSchema)]
-#[schema(as = EvaluationItemError)]
-struct ItemError {
-    /// The HTTP status that the item would get as a request of its own.
-    status: u16,
-    /// A human-readable message. It may change between releases.
-    message: String,
-}
-
-pub(super) async fn evaluate(api: &Api, call: &Call, Evaluator(signed): &Evaluator) -> Answer {
+pub(super) async fn evaluate(api: &Api, call: &Call, by: &Evaluator) -> Answer {
     let batch: Batch = super::read_body(call)?;
-    let decisions = match batch.evaluations.as_deref().unwrap_or_default() {
-        [] => {
-            let outcome = decide(api, signed, batch.complete(&Item::default())?)?;
-            let decision = Some(outcome.is_allowed);
-            outcome.audit(api, call, signed);
-            Decisions { evaluations: None, decision }
-        }
-        items => {
-            Decisions { evaluations: Some(decide_items(api, call, signed, &batch, items)?), decision: None }
-        }
-    };
-    Ok(reply::at(signed.rows.revision(), StatusCode::OK, &decisions))
+    let items = batch.evaluations.as_deref().unwrap_or_default();
+    if items.len() > MAX_EVALUATIONS {
+        let rule = format!("`evaluations` must have at most {MAX_EVALUATIONS} items.");
+        return Err(Problem::bad_request("invalid_value", rule));
+    }
+
+    if items.is_empty() {
+        let (revision, outcome) = decide_one(api, call, by, batch.complete(&Item::default())?).await?;
+        let view = Decisions {
+            evaluations: None,
+            decision: Some(outcome.is_allowed()),
+            context: outcome.describe_token(),
+        };
+        outcome.audit(api, call, &by.signed);
+        return Ok(reply::at(revision, StatusCode::OK, &view));
+    }
+
+    let read =
+        |signed: &Signed| Ok((signed.rows.revision(), decide_items(api, call, signed, &batch, items)?));
+    let has_invalid_token =
+        |(_, outcomes): &(u64, Vec<ItemOutcome>)| outcomes.iter().flatten().any(Outcome::has_invalid_token);
+    let (revision, outcomes) = by.read_with_tokens(api, call, read, has_invalid_token).await?;
+
+    // Only now is it certain that the caller gets these decisions.
+    let evaluations = Some(outcomes.iter().map(ItemDecision::new).collect());
+    for outcome in outcomes.into_iter().flatten() {
+        outcome.audit(api, call, &by.signed);
+    }
+    Ok(reply::at(revision, StatusCode::OK, &Decisions { evaluations, decision: None, context: None }))
 }
 
 fn decide_items(
@@ -152,62 +165,71 @@ fn decide_items(
     signed: &Signed,
     batch: &Batch,
     items: &[Item],
-) -> Result<Vec<ItemDecision>, Problem> {
-    if items.len() > MAX_EVALUATIONS {
-        let rule = format!("`evaluations` must have at most {MAX_EVALUATIONS} items.");
-        return Err(Problem::bad_request("invalid_value", rule));
-    }
+) -> Result<Vec<ItemOutcome>, Problem> {
     let stop_at = match batch.options.as_ref().and_then(|options| options.evaluations_semantic) {
         Some(Semantic::ExecuteAll) | None => None,
         Some(Semantic::DenyOnFirstDeny) => Some(false),
         Some(Semantic::PermitOnFirstPermit) => Some(true),
     };
 
-    let mut decisions = Vec::with_capacity(items.len());
+    let mut default_subject: Option<FoundSubject> = None;
     let mut outcomes = Vec::with_capacity(items.len());
     for item in items {
-        let (decision, context) = match batch.complete(item) {
-            Ok(names) => {
-                let outcome = decide(api, signed, names)?;
-                let is_allowed = outcome.is_allowed;
-                outcomes.push(outcome);
-                (is_allowed, None)
+        let outcome = match batch.complete(item) {
+            Ok(parts) => {
+                let find = || FoundSubject::find(api, call, signed, parts.subject);
+                let subject = match (&item.subject, &default_subject) {
+                    (Some(_), _) => find()?,
+                    (None, Some(known)) => known.clone(),
+                    (None, None) => default_subject.insert(find()?).clone(),
+                };
+                Ok(decide(api, signed, subject, parts)?)
             }
-            Err(problem) => {
-                let error =
-                    ItemError { status: problem.status().as_u16(), message: problem.detail().to_owned() };
-                (false, Some(ItemContext { error }))
-            }
+            Err(problem) => Err(problem),
         };
-        decisions.push(ItemDecision { decision, context });
-        if stop_at == Some(decision) {
+
+        let is_last = stop_at == Some(outcome.as_ref().is_ok_and(Outcome::is_allowed));
+        outcomes.push(outcome);
+        if is_last {
             break;
         }
     }
+    Ok(outcomes)
+}
 
-    // Only now is it certain that the caller gets these decisions.
-    for outcome in outcomes {
-        outcome.audit(api, call, signed);
+impl ItemDecision {
+    fn new(outcome: &ItemOutcome) -> Self {
+        match outcome {
+            Ok(outcome) => Self { decision: outcome.is_allowed(), context: outcome.describe_denial() },
+            Err(problem) => Self { decision: false, context: Some(Denial::of_problem(problem)) },
+        }
     }
-    Ok(decisions)
 }
 
 impl Batch {
     /// The item with the defaults in the place of what it lacks.
-    fn complete<'r>(&'r self, item: &'r Item) -> Result<Names<'r>, Problem> {
+    fn complete<'r>(&'r self, item: &'r Item) -> Result<Parts<'r>, Problem> {
         let subject = require_entity(item.subject.as_ref().or(self.subject.as_ref()), "subject")?;
         let action = item.action.as_ref().or(self.action.as_ref()).ok_or_else(|| missing("action"))?;
-        let action = action.name.as_deref().ok_or_else(|| missing("action.name"))?;
+        let name = action.name.as_deref().ok_or_else(|| missing("action.name"))?;
         let resource = require_entity(item.resource.as_ref().or(self.resource.as_ref()), "resource")?;
-        Ok(Names { subject, action, resource })
+        let context = item.context.as_ref().unwrap_or(&self.context);
+
+        Ok(Parts {
+            subject,
+            action: name,
+            action_properties: &action.properties.0,
+            resource,
+            context: &context.0,
+        })
     }
 }
 
-fn require_entity<'r>(entity: Option<&'r PartialEntity>, field: &str) -> Result<(&'r str, &'r str), Problem> {
+fn require_entity<'r>(entity: Option<&'r PartialEntity>, field: &str) -> Result<Entity<'r>, Problem> {
     let entity = entity.ok_or_else(|| missing(field))?;
     let kind = entity.kind.as_deref().ok_or_else(|| missing(&format!("{field}.type")))?;
     let id = entity.id.as_deref().ok_or_else(|| missing(&format!("{field}.id")))?;
-    Ok((kind, id))
+    Ok(Entity { kind, id, properties: &entity.properties.0 })
 }
 
 fn missing(field: &str) -> Problem {

@@ -10,7 +10,7 @@ pub(super) mod metadata;
 mod page;
 pub(super) mod question;
 mod search;
-mod subject;
+pub(super) mod subject;
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
@@ -41,11 +41,11 @@ pub(super) fn operations() -> Section {
     let operations = vec![
         route!(POST "/access/v1/evaluation", Evaluator => evaluation::evaluate)
             .read("evaluate", "Decides whether a subject may perform an action on a resource")
-            .about("A denial has the status 200, also for an unknown subject or an invalid name.")
+            .about("A denial has the status 200, also for an unknown subject, an invalid token or an invalid name.")
             .takes::<question::Evaluation>(
                 json!({"subject": subject, "action": action, "resource": resource}),
             )
-            .returns::<Shown<evaluation::Decision>>(),
+            .returns::<Shown<evaluation::DecisionView>>(),
         route!(POST "/access/v1/evaluations", Evaluator => batch::evaluate)
             .read("evaluateMany", "Makes up to 200 decisions at once")
             .about("All decisions see one revision.")
@@ -53,7 +53,7 @@ pub(super) fn operations() -> Section {
             .returns::<Shown<batch::Decisions>>(),
         route!(POST "/access/v1/search/subject", Searcher => search::list_subjects)
             .read("searchSubjects", "Lists the subjects that may perform an action on a resource")
-            .about("The root user is listed too.")
+            .about("The root user is listed too, unless a condition excludes it.")
             .takes::<search::SubjectSearch>(
                 json!({"subject": {"type": "user"}, "action": action, "resource": resource}),
             )

@@ -6,55 +6,60 @@ use conclave_cluster::state::View;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::subject::find_subject;
+use super::subject::FoundSubject;
+use crate::Api;
 use crate::domain::binding::Target;
 use crate::domain::decision::search::SubjectKind;
-use crate::domain::{AccountId, Permission, Principal, Rejection};
+use crate::domain::decision::{Inputs, Properties};
+use crate::domain::{Permission, Rejection};
+use crate::properties::JsonProperties;
 
 /// Whether a subject may perform an action on a resource.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Deserialize, ToSchema)]
 pub(crate) struct Evaluation {
-    /// The user or service account that the question is about.
+    /// The user, service account or access token that the question is about.
     pub subject: Subject,
     /// What the subject wants to do.
     pub action: Action,
     /// What the subject wants to access.
     pub resource: Resource,
-    /// The circumstances of the request. They do not affect the decision, and are not logged.
-    #[expect(dead_code, reason = "bindings have no conditions")]
+    /// The circumstances of the request, which conditions read as `context.KEY`. They are not logged.
+    #[serde(default)]
     #[schema(value_type = Option<Object>)]
-    context: Option<Ignored>,
+    pub context: JsonProperties,
 }
 
-/// A user or a service account.
-#[derive(Debug, Deserialize, ToSchema)]
+/// A user, a service account, or the owner of an access token.
+#[derive(Deserialize, ToSchema)]
 #[schema(as = AuthzenSubject)]
 pub(crate) struct Subject {
-    /// `user`, `service_account`, or `identity` for the `sub` of any token.
+    /// `user`, `service_account`, `identity` for the `sub` of any token, or `access_token`. The last also requires
+    /// `iam:tokens:introspect`.
     #[serde(rename = "type")]
     kind: String,
-    /// Its ID, legacy ID, client ID, name or email address. `me` is not the caller.
+    /// Its ID, legacy ID, client ID, name or email address, or the token. `me` is not the caller.
     id: String,
-    /// Its attributes. They do not affect the decision, and are not logged.
-    #[expect(dead_code, reason = "bindings have no conditions")]
+    /// What conditions read as `subject.KEY`, unless the user has that attribute. They are not logged. An access token requires
+    /// `audience`. Its `jkt` is the thumbprint of the DPoP key that you have verified, and its `scope` has scopes to require.
+    #[serde(default)]
     #[schema(value_type = Option<Object>)]
-    properties: Option<Ignored>,
+    properties: JsonProperties,
 }
 
 /// An action on a resource.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Default, Deserialize, ToSchema)]
 #[schema(as = AuthzenAction)]
 pub(crate) struct Action {
     /// A permission. A single word is an action on the resource's type: `read` on a `record` means `record:read`.
     pub(super) name: String,
-    /// Its parameters. They do not affect the decision, and are not logged.
-    #[expect(dead_code, reason = "bindings have no conditions")]
+    /// Its parameters, which conditions read as `action.KEY`. They are not logged.
+    #[serde(default)]
     #[schema(value_type = Option<Object>)]
-    properties: Option<Ignored>,
+    pub(super) properties: JsonProperties,
 }
 
 /// A resource of an application. It needs no registration.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Deserialize, ToSchema)]
 #[schema(as = AuthzenResource)]
 pub(crate) struct Resource {
     /// Its type, such as `record`. For the type `user`, only roles on `*` count.
@@ -62,35 +67,65 @@ pub(crate) struct Resource {
     pub(super) kind: String,
     /// Its ID: 1 to 256 bytes.
     id: String,
-    /// Its attributes. They do not affect the decision, and are not logged.
-    #[expect(dead_code, reason = "bindings have no conditions")]
+    /// What conditions read as `resource.KEY`, unless the resource is registered with that attribute. They are not logged.
+    #[serde(default)]
     #[schema(value_type = Option<Object>)]
-    properties: Option<Ignored>,
+    properties: JsonProperties,
 }
 
-/// Any JSON object. Its members are dropped.
-#[derive(Debug, Deserialize)]
-pub(super) struct Ignored {}
-
-/// An evaluation in plain texts, whichever part of a request each comes from.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Names<'r> {
-    /// The type and the ID.
-    pub(super) subject: (&'r str, &'r str),
+/// An evaluation, whichever part of a request each member comes from.
+#[derive(Clone, Copy)]
+pub(crate) struct Parts<'r> {
+    pub(crate) subject: Entity<'r>,
     pub(super) action: &'r str,
-    /// The type and the ID.
-    pub(super) resource: (&'r str, &'r str),
+    pub(super) action_properties: &'r Properties,
+    pub(super) resource: Entity<'r>,
+    pub(super) context: &'r Properties,
+}
+
+/// A subject or a resource. The ID may be a token, so this is not `Debug`.
+#[derive(Clone, Copy)]
+pub(crate) struct Entity<'r> {
+    pub(super) kind: &'r str,
+    pub(super) id: &'r str,
+    pub(super) properties: &'r Properties,
 }
 
 /// The one reserved resource type that requests may name.
 const USER: &str = "user";
 
 impl Evaluation {
-    pub(super) fn names(&self) -> Names<'_> {
-        Names {
-            subject: (&self.subject.kind, &self.subject.id),
-            action: &self.action.name,
-            resource: (&self.resource.kind, &self.resource.id),
+    pub(crate) fn parts(&self) -> Parts<'_> {
+        Parts::new(self.subject.entity(), &self.action, self.resource.entity(), &self.context)
+    }
+}
+
+impl<'r> Parts<'r> {
+    pub(super) fn new(
+        subject: Entity<'r>,
+        action: &'r Action,
+        resource: Entity<'r>,
+        context: &'r JsonProperties,
+    ) -> Self {
+        Self {
+            subject,
+            action: &action.name,
+            action_properties: &action.properties.0,
+            resource,
+            context: &context.0,
+        }
+    }
+
+    pub(crate) fn to_inputs(self, api: &Api, now: &View, subject: &FoundSubject) -> Inputs {
+        let Entity { kind, id, properties } = self.resource;
+        Inputs {
+            subject: self.subject.properties.clone(),
+            resource: properties.clone(),
+            action: self.action_properties.clone(),
+            context: self.context.clone(),
+            user_resource: (kind == USER && !id.contains(char::is_control)).then(|| id.to_owned()),
+            token: subject.token().map(|token| token.facts.clone()),
+            ..api.app.base_inputs(now)
         }
     }
 }
@@ -100,14 +135,16 @@ impl Subject {
         parse_subject_type(&self.kind).is_some()
     }
 
-    /// The principal; `None` if the type is unknown, or the ID identifies none or several. A principal that is named by
-    /// its ID need not exist. Only a caller with `iam:checks:read` may learn the result, unless it is the caller itself.
-    pub(crate) fn find(&self, rows: &View, account: AccountId) -> Result<Option<Principal>, Rejection> {
-        find_subject(rows, account, (&self.kind, &self.id))
+    pub(super) fn entity(&self) -> Entity<'_> {
+        Entity { kind: &self.kind, id: &self.id, properties: &self.properties.0 }
     }
 }
 
 impl Resource {
+    pub(super) fn entity(&self) -> Entity<'_> {
+        Entity { kind: &self.kind, id: &self.id, properties: &self.properties.0 }
+    }
+
     /// What roles are bound on; `None` for a user, on whom no role can be bound.
     pub(crate) fn parse_target(&self) -> Result<Option<Target>, Rejection> {
         parse_target((&self.kind, &self.id))

@@ -1,107 +1,137 @@
-//! Finds the principal that the subject of a request names.
-//!
-//! A token's `sub` is an identifier: an ID, a legacy ID or a client ID. No two principals share one. But names are chosen, and may
-//! equal one, so identifiers come first.
+//! Finds who the subject of a request is: a named principal, or the owner of an access token.
 
-use conclave_cluster::state::View;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
-use crate::domain::named::{self, NotNamed};
-use crate::domain::openid::client::{self, ClientId};
-use crate::domain::openid::{email, legacy_id};
-use crate::domain::{AccountId, Principal, Rejection, ServiceId, UserId, service, user};
+use super::question::Entity;
+use crate::Api;
+use crate::app::openid::token_subject::{InvalidToken, TokenCheck, TokenSubject};
+use crate::app::permit::{Check, Introspect};
+use crate::call::Call;
+use crate::domain::Principal;
+use crate::domain::decision::Decision;
+use crate::domain::decision::subject::find_subject;
+use crate::http::json;
+use crate::http::problem::Problem;
+use crate::replica::Consistency;
+use crate::signed::Signed;
 
-/// `None` if the type is unknown, or the ID identifies no principal or several.
-pub(super) fn find_subject(
-    rows: &View,
-    account: AccountId,
-    (kind, id): (&str, &str),
-) -> Result<Option<Principal>, Rejection> {
-    match kind {
-        "identity" => find_identity(rows, account, id),
-        "user" => Ok(find_user(rows, account, id)?.map(Principal::User)),
-        "service_account" => Ok(find_service(rows, account, id)?.map(Principal::Service)),
-        _ => Ok(None),
-    }
+/// The type of a subject whose ID is a token.
+const ACCESS_TOKEN: &str = "access_token";
+
+#[derive(Clone, Debug)]
+pub(crate) enum FoundSubject {
+    /// `None` if the type is unknown, or the ID identifies none or several. A principal that is named by its ID need not
+    /// exist. Only a caller with `iam:checks:read` may learn the result, unless it is the caller itself.
+    Named(Option<Principal>),
+    Token(Result<TokenSubject, InvalidToken>),
 }
 
-/// Gateways send the `sub` of any token with this type.
-fn find_identity(rows: &View, account: AccountId, text: &str) -> Result<Option<Principal>, Rejection> {
-    if let Some(user) = legacy_id::user_of(rows, account, text)? {
-        return Ok(Some(Principal::User(user)));
-    }
-    if let Some(service) = find_by_client(rows, account, text)? {
-        return Ok(Some(Principal::Service(service)));
-    }
-    if let Ok(id) = text.parse().map(ServiceId::new)
-        && service::find(rows, account, id)?.is_some()
-    {
-        return Ok(Some(Principal::Service(id)));
-    }
-    Ok(find_named_user(rows, account, text)?.map(Principal::User))
+/// The `properties` of an access token.
+#[derive(Deserialize)]
+struct TokenProperties {
+    audience: String,
+    jkt: Option<String>,
+    scope: Option<String>,
 }
 
-/// Applications also send logins with this type. So a legacy ID that is another user's login identifies neither: that user would
-/// get the other's rights. People cannot choose such a name, but administrators and directories can set one.
-fn find_user(rows: &View, account: AccountId, text: &str) -> Result<Option<UserId>, Rejection> {
-    let Some(owner) = legacy_id::user_of(rows, account, text)? else {
-        return find_named_user(rows, account, text);
-    };
+/// Why something is denied.
+#[derive(Serialize, ToSchema)]
+#[schema(as = EvaluationItemContext)]
+pub(super) struct Denial {
+    /// For an access token: `invalid_token`, `insufficient_scope`, `wrong_organization`, `no_role`, `condition_failed` or
+    /// `limit_reached`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub(super) reason: Option<&'static str>,
+    /// The denial as an HTTP error.
+    pub(super) error: DenialError,
+}
 
-    for other in user::with_login(rows, account, text)? {
-        if other != owner
-            && has_spelling(rows, account, other, text)?
-            && !is_claimed_address(rows, account, other, text)?
-        {
-            return Ok(None);
+#[derive(Serialize, ToSchema)]
+#[schema(as = EvaluationItemError)]
+pub(super) struct DenialError {
+    /// For an access token, the status with which your API should respond: 401 or 403. For an incomplete item of a batch, 400.
+    status: u16,
+    /// A human-readable message. It may change between releases.
+    message: String,
+}
+
+impl FoundSubject {
+    pub(crate) fn find(
+        api: &Api,
+        call: &Call,
+        signed: &Signed,
+        subject: Entity<'_>,
+    ) -> Result<Self, Problem> {
+        let Signed { caller, now, rows } = signed;
+        if subject.kind != ACCESS_TOKEN {
+            return Ok(Self::Named(find_subject(rows, caller.account(), (subject.kind, subject.id))?));
+        }
+
+        caller.authorize::<Check>(now, rows)?;
+        caller.authorize::<Introspect>(now, rows)?;
+        if !matches!(call.consistency()?, Consistency::Linearizable | Consistency::Acknowledged) {
+            let rule = "An access token is checked with the consistency `acknowledged` or `linearizable`: with any other, it \
+                        may be revoked.";
+            return Err(Problem::bad_request("invalid_consistency", rule));
+        }
+
+        let expected = json::parse::<TokenProperties>(subject.properties.as_str().as_bytes()).ok();
+        let Some(TokenProperties { audience, jkt, scope }) = expected.filter(|one| !one.audience.is_empty())
+        else {
+            let rule = "An access token requires `subject.properties.audience`: the identifier of your API. `jkt` and `scope` \
+                        are optional. All three are strings.";
+            return Err(Problem::bad_request("invalid_request", rule));
+        };
+        let check = TokenCheck {
+            token: subject.id,
+            audience: &audience,
+            thumbprint: jkt.as_deref(),
+            required_scopes: scope.as_deref().unwrap_or_default(),
+        };
+        Ok(Self::Token(api.app.judge_token_subject(rows, caller.account(), &check)?))
+    }
+
+    pub(crate) fn principal(&self) -> Option<Principal> {
+        match self {
+            Self::Named(principal) => *principal,
+            Self::Token(token) => token.as_ref().ok().map(|valid| valid.principal),
         }
     }
-    Ok(Some(owner))
-}
 
-fn find_service(rows: &View, account: AccountId, text: &str) -> Result<Option<ServiceId>, Rejection> {
-    match find_by_client(rows, account, text)? {
-        Some(service) => Ok(Some(service)),
-        None => keep_unique(named::service(rows, account, None, text)),
+    pub(crate) fn token(&self) -> Option<&TokenSubject> {
+        if let Self::Token(Ok(valid)) = self { Some(valid) } else { None }
+    }
+
+    pub(crate) const fn invalid_token(&self) -> Option<InvalidToken> {
+        if let Self::Token(Err(invalid)) = self { Some(*invalid) } else { None }
     }
 }
 
-/// The service account that the client with this ID acts as.
-fn find_by_client(rows: &View, account: AccountId, text: &str) -> Result<Option<ServiceId>, Rejection> {
-    let Ok(id) = ClientId::parse(text) else { return Ok(None) };
-    Ok(client::find(rows, account, &id)?.and_then(|row| row.value.acts_as))
-}
-
-/// The user with this ID or login.
-fn find_named_user(rows: &View, account: AccountId, text: &str) -> Result<Option<UserId>, Rejection> {
-    let Some(id) = keep_unique(named::user(rows, account, None, text))? else { return Ok(None) };
-    Ok((!is_claimed_address(rows, account, id, text)?).then_some(id))
-}
-
-fn keep_unique<Id>(found: Result<Id, NotNamed>) -> Result<Option<Id>, Rejection> {
-    match found {
-        Ok(id) => Ok(Some(id)),
-        Err(NotNamed::Missing | NotNamed::Ambiguous(_)) => Ok(None),
-        Err(NotNamed::Rejected(rejection)) => Err(rejection),
+impl Denial {
+    pub(super) fn of_problem(problem: &Problem) -> Self {
+        Self::new(None, problem.status().as_u16(), problem.detail())
     }
-}
 
-/// Whether an application may know a login of the user as `text`: as it is stored, or in lower case. Legacy IDs are
-/// case-sensitive, so no other spelling blocks one.
-fn has_spelling(rows: &View, account: AccountId, id: UserId, text: &str) -> Result<bool, Rejection> {
-    let Some(row) = user::find(rows, account, id)? else { return Ok(false) };
-
-    let is_name = row.value.name.is_some_and(|name| name.as_str() == text);
-    let is_address = row.value.email.is_some_and(|address| address.as_str() == text);
-    Ok(is_name || is_address || !text.contains(char::is_uppercase))
-}
-
-/// Whether `text` is an email address that the user entered and nobody has confirmed. It may be another person's.
-fn is_claimed_address(rows: &View, account: AccountId, id: UserId, text: &str) -> Result<bool, Rejection> {
-    if !text.contains('@') {
-        return Ok(false);
+    pub(super) fn of_invalid_token(invalid: InvalidToken) -> Self {
+        Self::new(Some("invalid_token"), 401, &invalid.to_string())
     }
-    let Some(row) = user::find(rows, account, id)? else { return Ok(false) };
 
-    let is_name = row.value.name.as_ref().is_some_and(|name| name.as_str().eq_ignore_ascii_case(text));
-    Ok(!is_name && !row.value.is_root && email::is_claimed(rows, account, &row.value)?)
+    /// For a valid token. An API may pass the message on, so it names no role and no condition.
+    pub(super) fn of_decision(decision: Decision) -> Option<Self> {
+        let message = match decision {
+            Decision::Root | Decision::Granted => return None,
+            Decision::Inactive => return Some(Self::of_invalid_token(InvalidToken::Revoked)),
+            Decision::NoRole | Decision::TooManyAncestors => "No role grants this permission here.",
+            Decision::ConditionFailed => "A condition of this permission is not met.",
+            Decision::WrongOrganization => "The token is not for the organization of this resource.",
+            Decision::InsufficientScope => "The token lacks a scope.",
+        };
+        Some(Self::new(Some(decision.code()), 403, message))
+    }
+
+    fn new(reason: Option<&'static str>, status: u16, message: &str) -> Self {
+        Self { reason, error: DenialError { status, message: message.to_owned() } }
+    }
 }

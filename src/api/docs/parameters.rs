@@ -54,6 +54,7 @@ pub(super) fn in_path(path: &str, name: &str) -> Value {
         "client" => ("The client's ID (`client_id` in OpenID Connect).", "orders"),
         "webhook" => ("The webhook's ID.", ID),
         "import" => ("The import's ID.", ID),
+        "condition" => ("The condition's name: 1 to 64 letters, digits and `_ - .`.", "own-records"),
         "hook" => ("The hook's name: 1 to 64 letters, digits and `_ - .`.", "billing"),
         "theme" => ("The theme's name: 1 to 64 letters, digits and `_ - .`.", "shop"),
         "file" => ("The file's name: 1 to 64 letters, digits and `_ - .`.", "logo.png"),
@@ -103,7 +104,9 @@ fn describe_path_value(name: &str, is_rodmena: bool) -> Value {
         | "import" | "app_password" | "credential" => {
             json!({"type": "string", "format": "uuid"})
         }
-        "network" | "policy" | "theme" | "file" | "hook" => json!({"type": "string", "pattern": NAME}),
+        "network" | "policy" | "theme" | "file" | "hook" | "condition" => {
+            json!({"type": "string", "pattern": NAME})
+        }
         "type" => json!({"type": "string", "pattern": RESOURCE_TYPE, "maxLength": 64}),
         "id" => json!({"type": "string", "pattern": REGISTERED_ID}),
         "list" => json!({"type": "string", "pattern": "^[0-9a-f]{32}$"}),

@@ -34,6 +34,18 @@ const EVENTS: &[Event] = &[
     Event::new("binding.delete", "Role binding deleted", "role")
         .target("group/ID role/editor on record/42")
         .done("{actor} removed {the role} on {resource} from {user} | {actor} removed {the role} on {resource} from {the group} | {actor} removed {the role} from {the group}"),
+    Event::new("condition.create", "Condition created", "code")
+        .target("condition/own-records")
+        .changes()
+        .done("{actor} created the condition {name}"),
+    Event::new("condition.delete", "Condition deleted", "code")
+        .target("condition/own-records")
+        .changes()
+        .done("{actor} deleted the condition {name}"),
+    Event::new("condition.update", "Condition changed", "code")
+        .target("condition/own-records")
+        .changes()
+        .done("{actor} changed the condition {name}: {changes} | {actor} changed the condition {name}"),
     Event::new("group.add-member", "Group member added", "group")
         .target("group/ID user/ID")
         .done("{actor} added {user} to {the group} | {actor} added {the child} to {the parent}"),

@@ -1,7 +1,7 @@
 //! Permission checks: whether a principal has a permission, one or many at once, and which principals have it.
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
+use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 use warp::http::StatusCode;
 
@@ -12,10 +12,12 @@ use crate::app::permit::Check;
 use crate::app::{Permit, checks};
 use crate::checked::Checked;
 use crate::domain::binding::{Grantee, Target};
+use crate::domain::decision::{Decision, Inputs};
 use crate::domain::{Permission, Principal, decision};
 use crate::fields::{PermissionText, ResourceTypeText};
 use crate::handler::{Json, Query, Shown};
 use crate::http::problem::Problem;
+use crate::properties::JsonProperties;
 use crate::signed::{Asker, Reader, Signed};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -39,7 +41,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .example(batch),
         route!(GET "/v1/accounts/{account}/who-can" => who_can)
             .read("whoCan", "Lists who has a permission, and by which role")
-            .about("At most 1000 entries. Roles on resources, and the root user, who may do everything, are not listed."),
+            .about("At most 1000 entries. Roles on resources, and the root user, who needs no role, are not listed. Conditions count as in a check without a resource."),
     ]
 }
 
@@ -58,6 +60,26 @@ struct Question {
     permission: PermissionText,
     /// The resource. Roles on it, on its ancestors and on their types count. Without it, only roles on `*` count.
     resource: Option<CheckedResource>,
+    /// Values for conditions. They are not logged.
+    properties: Option<CheckedProperties>,
+    /// The circumstances of the request, which conditions read as `context.KEY`. They are not logged.
+    #[serde(default)]
+    #[schema(value_type = Option<Object>)]
+    context: JsonProperties,
+}
+
+/// The properties of the subject and the action. Those of the resource are in `resource`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CheckedProperties {
+    /// What conditions read as `subject.KEY`, unless the user has that attribute.
+    #[serde(default)]
+    #[schema(value_type = Option<Object>)]
+    subject: JsonProperties,
+    /// What conditions read as `action.KEY`.
+    #[serde(default)]
+    #[schema(value_type = Option<Object>)]
+    action: JsonProperties,
 }
 
 /// A resource of an application. It needs no registration.
@@ -70,10 +92,10 @@ struct CheckedResource {
     /// Its ID: 1 to 256 bytes.
     #[schema(pattern = r"^[^\u0000-\u001f\u007f-\u009f]{1,256}$")]
     id: String,
-    /// Its attributes. They do not affect the result, and are not logged.
-    #[expect(dead_code, reason = "bindings have no conditions")]
+    /// What conditions read as `resource.KEY`, unless the resource is registered with that attribute. They are not logged.
+    #[serde(default)]
     #[schema(value_type = Option<Object>)]
-    properties: Option<Map<String, Value>>,
+    properties: JsonProperties,
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -119,7 +141,14 @@ async fn check_one(
     query: Query<'_, CheckQuery>,
 ) -> Result<Shown<Verdict>, Problem> {
     let CheckQuery { user, service_account, permission } = query.parse()?;
-    let mut question = Question { user, service_account, permission, resource: None };
+    let mut question = Question {
+        user,
+        service_account,
+        permission,
+        resource: None,
+        properties: None,
+        context: JsonProperties::default(),
+    };
     let is_unnamed = question.user.is_none() && question.service_account.is_none();
     if is_unnamed && (query.leaves_empty("user") || query.leaves_empty("service_account")) {
         question.user = Some(String::new());
@@ -181,15 +210,34 @@ fn answer(api: &Api, signed: &Signed, question: &Question) -> Result<Answered, P
         None => permission,
     };
 
-    let allowed = match &about {
+    let verdict = match &about {
         Some(principal) => {
-            let asked =
-                decision::Question { principal, permission: &permission, resource: resource.as_ref() };
-            api.app.decide(&permit, &signed.now, asked)?.is_allowed()
+            let inputs = &question.to_inputs(api.app.base_inputs(&signed.now));
+            let asked = decision::Question {
+                principal,
+                permission: &permission,
+                resource: resource.as_ref(),
+                inputs,
+            };
+            api.app.decide(&permit, &signed.now, asked)?
         }
-        None => false,
+        None => Decision::Inactive.into(),
     };
-    Ok(Answered { allowed, checked: Checked::decision(about, &permission, resource.as_ref()) })
+    let checked = Checked::decision(about, &permission, resource.as_ref()).with_verdict(&verdict);
+    Ok(Answered { allowed: verdict.decision.is_allowed(), checked })
+}
+
+impl Question {
+    fn to_inputs(&self, base: Inputs) -> Inputs {
+        let properties = self.properties.as_ref();
+        Inputs {
+            subject: properties.map_or_default(|given| given.subject.0.clone()),
+            action: properties.map_or_default(|given| given.action.0.clone()),
+            resource: self.resource.as_ref().map_or_default(|given| given.properties.0.clone()),
+            context: self.context.0.clone(),
+            ..base
+        }
+    }
 }
 
 /// Like [`find_subject`], for questions that `App::decide` does not answer.
@@ -287,7 +335,9 @@ async fn who_can(
     let Reader { signed, permit } = &by;
     let permission = Permission::parse(&query.parse()?.permission)?;
 
-    let found = api.app.list_holders(permit, &permission, MAX_HOLDERS).await?;
+    let inputs = api.app.base_inputs(&signed.now);
+    let found =
+        api.app.list_holders((permit, &signed.now), (permission.clone(), None), inputs, MAX_HOLDERS).await?;
     let holder = |checks::Holder { principal, role, through }: &checks::Holder| Holder {
         principal: PrincipalView::new(principal),
         role: role.to_string(),

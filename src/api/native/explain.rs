@@ -1,23 +1,31 @@
 //! Explains a decision: which bindings grant a permission, or what comes closest.
 
+use std::sync::Arc;
+
 use conclave_cluster::state::View;
-use serde::Serialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
 use utoipa::ToSchema;
 
 use super::bindings::{id_of, path_of};
-use super::{Api, Call, Operation, route};
-use crate::app::checks::Explained;
+use super::conditions::{ConditionSettings, ConditionTest};
+use super::{Api, Call, Operation, resolve_group, route};
+use crate::app::checks::{ConditionNarrator, Explained};
 use crate::app::permit::{Check, ReadRoles};
-use crate::authzen::question::{Evaluation, Subject};
+use crate::authzen::question::{Action, Evaluation, Resource, Subject};
+use crate::authzen::subject::FoundSubject;
 use crate::checked::Checked;
+use crate::domain::Rejection;
+use crate::domain::authority::permission;
 use crate::domain::binding::Grantee;
-use crate::domain::decision::{NearMiss, Question};
+use crate::domain::condition::{Condition, ConditionResult, FailedTest};
+use crate::domain::decision::{Inputs, NearMiss, Question};
 use crate::domain::effective::Grant;
 use crate::fields::Rfc3339;
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
-use crate::signed::Reader;
+use crate::properties::JsonProperties;
+use crate::signed::{Reader, Signed};
 
 pub(super) fn operations() -> Vec<Operation> {
     let example = json!({
@@ -36,14 +44,34 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
+/// An AuthZEN evaluation, and a condition to try.
+#[derive(Deserialize, ToSchema)]
+#[schema(as = ExplainedEvaluation)]
+struct ExplainRequest {
+    /// The user, service account or access token that the question is about.
+    subject: Subject,
+    /// What the subject wants to do.
+    action: Action,
+    /// What the subject wants to access.
+    resource: Resource,
+    /// The circumstances of the request, which conditions read as `context.KEY`. They are not logged.
+    #[serde(default)]
+    #[schema(value_type = Option<Object>)]
+    context: JsonProperties,
+    /// A draft. It counts as enforced, and replaces the stored condition with its `name`. It requires the permissions to read
+    /// the users, resources, groups and networks that it tests.
+    condition: Option<ConditionSettings>,
+}
+
 /// A decision with its reasons.
 #[derive(Serialize, ToSchema)]
 #[schema(as = Explanation)]
 struct ExplanationView {
     /// Whether the subject has the permission on the resource.
     decision: bool,
-    /// `root_user` or `granted`; for a denial `no_role`, `inactive_subject`, `unknown_subject`, or `limit_reached` if the
-    /// resource has too many ancestors to inherit roles.
+    /// `root_user` or `granted`; for a denial `no_role`, `condition_failed`, `inactive_subject`, `unknown_subject`, or
+    /// `limit_reached` if the resource has too many ancestors to inherit roles. For an access token also `invalid_token`,
+    /// `insufficient_scope` or `wrong_organization`.
     code: &'static str,
     /// The explanation for people. Its wording may change between releases.
     reason: String,
@@ -53,6 +81,42 @@ struct ExplanationView {
     closest: Vec<NearMissView>,
     /// Whether more bindings grant the permission than `allowed_by` lists.
     truncated: bool,
+    /// The conditions of the permission, whatever the roles say. Missing if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    conditions: Option<Vec<ConditionResultView>>,
+}
+
+/// A condition, and why it does not hold.
+#[derive(Serialize, ToSchema)]
+#[schema(as = ExplainedCondition)]
+struct ConditionResultView {
+    /// Its name.
+    name: String,
+    /// `enforced` or `report_only`.
+    state: &'static str,
+    /// Whether one of its alternatives holds.
+    holds: bool,
+    /// The first failed test of each alternative that does not hold.
+    failed: Vec<FailedTestView>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = FailedTest)]
+struct FailedTestView {
+    /// The position of its alternative in `any`, from 0.
+    alternative: usize,
+    /// Its position in that alternative, from 0.
+    position: usize,
+    /// The test.
+    test: ConditionTest,
+    /// Whether a value that it compares is missing or `null`.
+    missing: bool,
+    /// The values that it has read, by path. Those of users require `iam:users:read`, and those of resources `iam:resources:read`.
+    #[schema(value_type = Object)]
+    values: Map<String, Value>,
+    /// The same for people. Its wording may change between releases.
+    reason: String,
 }
 
 /// A binding that grants a permission.
@@ -98,33 +162,88 @@ struct NearMissView {
 }
 
 impl ExplanationView {
-    fn new(api: &Api, rows: &View, explained: &Explained) -> Self {
+    fn new(
+        api: &Api,
+        rows: &View,
+        narrator: &ConditionNarrator<'_>,
+        explained: &Explained,
+    ) -> Result<Self, Rejection> {
         let explanation = &explained.explanation;
-        Self {
+        let conditions =
+            explanation.conditions.iter().map(|result| ConditionResultView::new(narrator, result));
+        let conditions: Vec<_> = conditions.collect::<Result<_, _>>()?;
+
+        Ok(Self {
             decision: explanation.decision.is_allowed(),
             code: explanation.decision.code(),
             reason: explained.reason(),
             allowed_by: explanation.allowed_by.iter().map(GrantView::new).collect(),
             closest: explanation.closest.iter().map(|miss| NearMissView::new(api, rows, miss)).collect(),
             truncated: explanation.is_truncated,
-        }
+            conditions: Some(conditions).filter(|all| !all.is_empty()),
+        })
     }
 
     /// The reason does not repeat the ID, which may be anything.
-    fn of_unknown_subject(subject: &Subject) -> Self {
-        let reason = if subject.has_known_type() {
-            "The subject does not identify exactly one user or service account."
-        } else {
-            "The subject's type is unknown. It must be `user`, `identity` or `service_account`, in lowercase."
+    fn of_unknown_subject(subject: &Subject, found: &FoundSubject) -> Self {
+        let (code, reason) = match found.invalid_token() {
+            Some(invalid) => ("invalid_token", invalid.to_string()),
+            None if subject.has_known_type() => (
+                "unknown_subject",
+                "The subject does not identify exactly one user or service account.".to_owned(),
+            ),
+            None => {
+                let types = "`user`, `identity`, `service_account` or `access_token`";
+                (
+                    "unknown_subject",
+                    format!("The subject's type is unknown. It must be {types}, in lowercase."),
+                )
+            }
         };
         Self {
             decision: false,
-            code: "unknown_subject",
-            reason: reason.to_owned(),
+            code,
+            reason,
             allowed_by: Vec::new(),
             closest: Vec::new(),
             truncated: false,
+            conditions: None,
         }
+    }
+}
+
+impl ConditionResultView {
+    fn new(narrator: &ConditionNarrator<'_>, result: &ConditionResult) -> Result<Self, Rejection> {
+        let failed = result.alternatives.iter().enumerate().filter_map(|(alternative, failed)| {
+            failed.as_ref().map(|test| FailedTestView::new(narrator, alternative, test))
+        });
+        Ok(Self {
+            name: result.condition.name.to_string(),
+            state: result.condition.state.name(),
+            holds: result.holds(),
+            failed: failed.collect::<Result<_, _>>()?,
+        })
+    }
+}
+
+impl FailedTestView {
+    fn new(
+        narrator: &ConditionNarrator<'_>,
+        alternative: usize,
+        failed: &FailedTest,
+    ) -> Result<Self, Rejection> {
+        Ok(Self {
+            alternative,
+            position: failed.position,
+            test: ConditionTest::new(&failed.test),
+            missing: failed.missing_path().is_some(),
+            values: narrator
+                .show_values(failed)?
+                .into_iter()
+                .map(|(path, value)| (path.to_string(), value))
+                .collect(),
+            reason: narrator.describe_failure(failed)?,
+        })
     }
 }
 
@@ -164,33 +283,45 @@ async fn explain(
     by: Reader<Check>,
     api: &Api,
     call: &Call,
-    body: Json<'_, Evaluation>,
+    body: Json<'_, ExplainRequest>,
 ) -> Result<Shown<ExplanationView>, Problem> {
     let Reader { signed, permit } = &by;
     signed.caller.authorize::<ReadRoles>(&signed.now, &signed.rows)?;
 
     let rows = permit.rows();
     let account = permit.account();
-    let evaluation = body.parse()?;
+    let ExplainRequest { subject, action, resource, context, condition } = body.parse()?;
+    let evaluation = Evaluation { subject, action, resource, context };
     let (permission, resource) = evaluation.resource.parse_access(&evaluation.action)?;
-    let subject = evaluation.subject.find(rows, account)?;
+    let draft = condition.map(|settings| parse_draft(signed, &settings)).transpose()?;
+    let parts = evaluation.parts();
+    let subject = FoundSubject::find(api, call, signed, parts.subject)?;
 
-    let view = match &subject {
+    let checked = Checked::decision(subject.principal(), &permission, resource.as_ref());
+    let checked = if draft.is_some() { checked.with_draft() } else { checked };
+    let view = match &subject.principal() {
         Some(principal) if principal.exists(rows, account)? => {
-            let question = Question { principal, permission: &permission, resource: resource.as_ref() };
+            let inputs =
+                &Inputs { draft: draft.map(Arc::new), ..parts.to_inputs(api, &signed.now, &subject) };
+            let question =
+                Question { principal, permission: &permission, resource: resource.as_ref(), inputs };
             let explained = api.app.explain(&signed.caller, (permit, &signed.now), question).await?;
-            ExplanationView::new(api, rows, &explained)
+            ExplanationView::new(api, rows, &ConditionNarrator::new(&signed.caller, &signed.now), &explained)?
         }
-        Some(_) | None => ExplanationView::of_unknown_subject(&evaluation.subject),
+        Some(_) | None => ExplanationView::of_unknown_subject(&evaluation.subject, &subject),
     };
 
-    Checked::decision(subject, &permission, resource.as_ref()).record(
-        api,
-        call,
-        &signed.caller,
-        view.decision,
-    );
+    checked.record(api, call, &signed.caller, view.decision);
     Ok(Shown::new(rows.revision(), &view))
+}
+
+/// Without the permission to read groups, no name of one is looked up.
+fn parse_draft(signed: &Signed, settings: &ConditionSettings) -> Result<Condition, Rejection> {
+    let Signed { caller, now, .. } = signed;
+    settings.to_fields(settings.name.as_deref().unwrap_or("draft")).parse(&|group| {
+        caller.require(now, permission::READ_GROUPS)?;
+        resolve_group(now, caller.account(), group)
+    })
 }
 
 fn list_groups(grant: &Grant) -> Vec<String> {

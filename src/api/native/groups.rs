@@ -458,11 +458,7 @@ pub(super) async fn change_members(
 }
 
 /// The ID of the group that a path names. A UUID is never a name, so no group can be named to pass for another.
-pub(crate) fn resolve_group(
-    rows: &dyn Read,
-    account: AccountId,
-    text: &str,
-) -> Result<Option<GroupId>, Rejection> {
+pub fn resolve_group(rows: &dyn Read, account: AccountId, text: &str) -> Result<Option<GroupId>, Rejection> {
     if let Ok(id) = text.parse() {
         return Ok(Some(id));
     }

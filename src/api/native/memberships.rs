@@ -9,6 +9,7 @@ use super::{Api, Operation, route};
 use crate::app::permit::{ReadRoles, ReadUsers};
 use crate::call::bad_id;
 use crate::docs::{BodySchema, Contract};
+use crate::domain::condition;
 use crate::domain::{Action, Principal, Reply, RoleName, effective, membership, role};
 use crate::fields::{Rfc3339, UuidText};
 use crate::handler::{Listed, Query, Shown};
@@ -88,6 +89,27 @@ impl BodySchema for NameList {
     }
 }
 
+/// The permissions of a principal.
+#[derive(Serialize)]
+struct PermissionList {
+    items: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    conditional: Vec<String>,
+}
+
+impl BodySchema for PermissionList {
+    fn describe_body(contract: &mut Contract) -> Value {
+        let description = "Those of `items` that hold only under a condition. Missing if there are none.";
+        let conditional = json!({"type": "array", "description": description, "items": {"type": "string"}});
+
+        let mut schema = NameList::describe_body(contract);
+        if let Some(properties) = schema.get_mut("properties") {
+            crate::http::json::set(properties, "conditional", conditional);
+        }
+        schema
+    }
+}
+
 /// Unknown parameters are ignored, as they were before these lists had any.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -108,7 +130,7 @@ async fn list(by: ReaderOf<ReadUsers>, query: Query<'_, Reach>) -> Result<Shown<
 }
 
 /// The permissions of a principal, in the form in which its roles have them.
-async fn list_permissions(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Shown<NameList>, Problem> {
+async fn list_permissions(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Shown<PermissionList>, Problem> {
     let ReaderOf { signed, about, permit } = &by;
     api.app.check_end_date(&signed.now, permit.account(), about)?;
 
@@ -121,7 +143,12 @@ async fn list_permissions(by: ReaderOf<ReadUsers>, api: &Api) -> Result<Shown<Na
         let held = effective::permissions_of(permit.rows(), permit.account(), about)?;
         items.extend(held.iter().map(ToString::to_string));
     }
-    Ok(Shown::new(signed.rows.revision(), &NameList { items }))
+
+    let has_conditions = condition::has_enforced(permit.rows(), permit.account());
+    let is_restricted =
+        |one: &&String| has_conditions && condition::is_restricted(permit.rows(), permit.account(), one);
+    let conditional = items.iter().filter(is_restricted).cloned().collect();
+    Ok(Shown::new(signed.rows.revision(), &PermissionList { items, conditional }))
 }
 
 async fn list_members(

@@ -27,6 +27,7 @@ mod client_view;
 mod clients;
 mod cluster;
 mod cluster_accounts;
+pub mod conditions;
 pub mod config;
 mod consents;
 mod credential_authors;
@@ -108,7 +109,7 @@ pub use client_options::fetch_saml_metadata;
 pub use client_view::client_json;
 use conclave_cluster::state::View;
 pub use config::config_schema;
-pub(super) use groups::resolve_group;
+pub use groups::resolve_group;
 pub use openid::{openid_changes, openid_json, passkey_domain};
 pub use provisioning::orphans::{export_orphans, reads_application};
 pub use sign_in_failures::export_failures;
@@ -296,6 +297,11 @@ fn access_sections() -> Vec<Section> {
             export::operations(),
         ),
         section("Webhooks", "Deliver events to other systems over HTTP.", webhooks::operations()),
+        section(
+            "Conditions",
+            "When a permission holds, such as only for the owner of a record.",
+            conditions::operations(),
+        ),
         section("Hooks", "Your own logic at registration, sign-in and token issuance.", hooks::operations()),
         section("Cluster", "Cluster administration, for operators.", cluster_operations()),
     ]

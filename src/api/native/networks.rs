@@ -28,7 +28,8 @@ pub(super) fn operations() -> Vec<Operation> {
             .about(
                 "You must manage all roles and groups, and have recent MFA. If a policy with `administration` names \
                  the network, you also need `*`, and the status is 409 `would_lock_out` if this request would lose its \
-                 rights. Application sessions that no longer satisfy a policy end at once.",
+                 rights. Application sessions that no longer satisfy a policy end at once. If a condition names the \
+                 network, you also need `iam:roles:write`.",
             )
             .guarded()
             .example(json!({"ranges": ["203.0.113.0/24", "2001:db8::/32"]}))
@@ -36,7 +37,7 @@ pub(super) fn operations() -> Vec<Operation> {
             .refuses(&[409, 422]),
         route!(DELETE "/v1/accounts/{account}/networks/{network}" => remove, network)
             .write("deleteNetwork", "Deletes a network")
-            .about("It requires the same as a change. The status is 409 `network_in_use` while a policy names it.")
+            .about("It requires the same as a change. The status is 409 `network_in_use` while a policy or a condition names it.")
             .guarded()
             .refuses(&[409]),
     ]

@@ -10,6 +10,7 @@ use super::{Api, Call, Operation, route};
 use crate::app::permit::Check;
 use crate::app::read_budget::has_room;
 use crate::domain::Permission;
+use crate::domain::decision::Facts;
 use crate::domain::workflow::Steps;
 use crate::fields::PermissionText;
 use crate::handler::{Json, Shown};
@@ -81,14 +82,12 @@ async fn who(
     let Reader { signed, permit } = &by;
     let body = body.parse()?;
     let steps = parse(&body.steps)?;
-    let now = api.app.now(&signed.rows);
     let shown = steps.shown();
-    let permit = permit.clone();
-    let scanning = api
+    let inputs = api.app.base_inputs(&signed.now);
+    let found = api
         .app
-        .scans
-        .run(permit.account(), move || steps.runners(permit.rows(), permit.account(), now, has_room));
-    let found = scanning.await??;
+        .scan_facts((permit, &signed.rows), move |facts| steps.runners(facts, &inputs, has_room))
+        .await?;
     let items: Vec<_> = found.principals.iter().map(PrincipalView::new).collect();
     api.saw(call, signed.caller.asks(), "check.workflow-who", shown, !items.is_empty());
     let runners = Runners { items, truncated: found.is_cut };
@@ -105,9 +104,10 @@ async fn check(
     let body = body.parse()?;
     let about = about(api, signed, body.user.as_deref(), body.service_account.as_deref())?;
     let steps = parse(&body.steps)?;
-    let now = api.app.now(&signed.rows);
+    let facts =
+        Facts { rows: &signed.rows, account: signed.caller.account(), now: api.app.now(&signed.rows) };
     let stop = match about {
-        Some(principal) => steps.stop(&signed.rows, signed.caller.account(), &principal, now)?,
+        Some(principal) => steps.stop(facts, &principal, &api.app.base_inputs(&signed.now))?,
         None => steps.first(),
     };
     // As in a permission check, an unknown name is not recorded.

@@ -11,6 +11,7 @@ use crate::access::{Access, Authorized};
 use crate::app::holders::{Absent, Executed};
 use crate::app::{Failure, Request};
 use crate::auth::client_key::ClientKey;
+use crate::domain::decision::Inputs;
 use crate::domain::{AccountId, Action, Rejection, Reply, SecretHash, Timestamp, holder};
 use crate::http::problem::Problem;
 use crate::replica::Consistency;
@@ -55,6 +56,8 @@ pub(super) struct Reader {
     pub(super) rows: View,
     /// The time of the rows: a read of the past checks keys as of that time.
     pub(super) now: Timestamp,
+    /// For conditions.
+    pub(super) inputs: Inputs,
 }
 
 impl Reader {
@@ -63,7 +66,7 @@ impl Reader {
         let rows = view_for_response(call, present)?;
         let is_past = matches!(call.consistency()?, Consistency::AsOf(_));
         let now = if is_past { Timestamp(rows.at().0) } else { api.app.now(&rows) };
-        Ok(Self { key, account, rows, now })
+        Ok(Self { key, account, rows, now, inputs: api.app.base_inputs(present) })
     }
 
     /// Has leased rows if `is_accepted` finds the request's credentials valid in them.

@@ -6,12 +6,13 @@ use utoipa::ToSchema;
 
 use super::caller::{Checker, Reader};
 use super::envelope::{bare, envelope, lists, wraps};
-use super::memberships::{MembershipView, NOT_KEY_BACKED, members, must_fit};
+use super::memberships::{MembershipView, NOT_KEY_BACKED, members_where, must_fit};
 use super::permissions::PermissionView;
 use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, names, route};
+use crate::domain::decision::{self, Facts, Inputs, Question};
 use crate::domain::{
-    AccountId, Permission, Principal, Rejection, UserName, authority, effective, role, subject,
+    AccountId, Permission, Principal, Rejection, UserName, condition, effective, role, subject,
 };
 use crate::http::problem::Problem;
 
@@ -76,21 +77,20 @@ impl Verdict {
         user: &UserName,
         permission: &Permission,
     ) -> Result<Self, Problem> {
-        Self::about(reader, user, |rows, account, principal| holds(rows, account, principal, permission))
+        Self::about(reader, user, |rows, account, principal| {
+            holds(Facts { rows, account, now: reader.now }, principal, permission, &reader.inputs)
+        })
     }
 }
 
 /// Whether a user has a permission. An unknown user has none.
 pub(super) fn holds(
-    rows: &View,
-    account: AccountId,
+    facts: Facts<'_>,
     principal: &Principal,
     permission: &Permission,
+    inputs: &Inputs,
 ) -> Result<bool, Rejection> {
-    match authority::holds(rows, account, principal, permission.as_str()) {
-        Err(Rejection::NotFound(_)) => Ok(false),
-        other => other,
-    }
+    Ok(decision::decide(facts, Question { principal, permission, resource: None, inputs })?.is_allowed())
 }
 
 async fn has_permission(
@@ -127,8 +127,17 @@ async fn list(api: &Api, call: &Call, reader: &Reader, user: &str) -> Answer {
         if subject::is_barred(rows, account, id, reader.now)? {
             return Ok(UserPermissions { reason: Some(NOT_KEY_BACKED), ..UserPermissions::default() });
         }
-        let held = effective::permissions_of(rows, account, &Principal::Subject(id))?;
-        let permissions: Vec<_> = held.into_iter().map(|name| PermissionView { name: name.into() }).collect();
+        // Clients of this API take the list for the answers to their checks.
+        let facts = Facts { rows, account, now: reader.now };
+        let principal = Principal::Subject(id);
+        let mut permissions = Vec::new();
+        for one in effective::permissions_of(rows, account, &principal)? {
+            if !condition::is_restricted(rows, account, one.as_str())
+                || holds(facts, &principal, &one, &reader.inputs)?
+            {
+                permissions.push(PermissionView { name: one.into() });
+            }
+        }
         Ok(UserPermissions { count: permissions.len(), permissions, reason: None })
     })?;
     api.seen(call, reader, Seen::new("list.user-permissions", format!("subject/{user}")));
@@ -164,9 +173,14 @@ pub(super) async fn who_can(
     permission: &Permission,
 ) -> Result<Vec<MembershipView>, Problem> {
     let permission = permission.clone();
+    let now = reader.now;
+    let inputs = reader.inputs.clone();
     let scanning = reader.scan(api, move |rows, account| {
         let roles = role::which_hold(rows, account, permission.as_str())?;
-        members(rows, account, &roles)
+        let is_restricted = condition::is_restricted(rows, account, permission.as_str());
+        members_where(rows, account, &roles, |member| {
+            Ok(!is_restricted || holds(Facts { rows, account, now }, member, &permission, &inputs)?)
+        })
     });
     let users = scanning.await?;
     must_fit(users.len())?;

@@ -121,12 +121,26 @@ pub(super) fn members<'r>(
     account: AccountId,
     roles: impl IntoIterator<Item = &'r RoleName>,
 ) -> Result<Vec<MembershipView>, Rejection> {
+    members_where(rows, account, roles, |_| Ok(true))
+}
+
+/// The same, without the members that `is_listed` rejects. A role with too many members still gives too many rows.
+pub(super) fn members_where<'r>(
+    rows: &View,
+    account: AccountId,
+    roles: impl IntoIterator<Item = &'r RoleName>,
+    is_listed: impl Fn(&Principal) -> Result<bool, Rejection>,
+) -> Result<Vec<MembershipView>, Rejection> {
     let mut found = Vec::new();
     for role in roles {
         let room = (MAX_ROWS + 1).saturating_sub(found.len());
-        for principal in membership::members_of(rows, account, role, None, room)? {
-            let name = name_of(rows, account, &principal)?;
-            found.push(MembershipView { user: name.into(), role: role.to_string() });
+        let members = membership::members_of(rows, account, role, None, room)?;
+        let is_too_many = members.len() == room;
+        for principal in members {
+            if is_too_many || is_listed(&principal)? {
+                let name = name_of(rows, account, &principal)?;
+                found.push(MembershipView { user: name.into(), role: role.to_string() });
+            }
         }
     }
     Ok(found)

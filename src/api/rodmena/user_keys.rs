@@ -16,6 +16,7 @@ use crate::access::{Access, Authorized};
 use crate::app::holders::Absent;
 use crate::auth::client_key::is_subject_key;
 use crate::auth::token;
+use crate::domain::decision::Facts;
 use crate::domain::subject_key::{self, KeyFault, SubjectKey};
 use crate::domain::{
     Action, ApiKeyId, Label, Noun, Principal, Rejection, SecretHash, SubjectId, Timestamp, UserName, subject,
@@ -370,7 +371,9 @@ async fn check_permission(api: &Api, call: &Call, KeyChecker(reader): &KeyChecke
         Ok(good) => {
             // The user has a valid key, so a strict account does not bar the user.
             let principal = Principal::Subject(good.subject);
-            let has_permission = reader.ask(|rows, account| holds(rows, account, &principal, &permission))?;
+            let has_permission = reader.ask(|rows, account| {
+                holds(Facts { rows, account, now: reader.now }, &principal, &permission, &reader.inputs)
+            })?;
             let user = good.user.into();
             let checked = CheckedKey { valid: true, user, key_id: good.key.id.to_string(), has_permission };
             let detail = format!("{permission}: {}", if has_permission { "yes" } else { "no" });

@@ -14,6 +14,7 @@ use super::memberships::{MembershipView, NOT_KEY_BACKED, name_of};
 use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, names, route};
 use crate::app::read_budget::has_room;
+use crate::domain::decision::Facts;
 use crate::domain::workflow::Steps;
 use crate::domain::{Principal, subject};
 use crate::http::problem::Problem;
@@ -122,8 +123,9 @@ async fn users_of_all(api: &Api, call: &Call, reader: &Reader) -> Answer {
     let steps = body.parse()?;
     let seen = Seen::new("list.memberships", format!("workflow:{}", steps.shown()));
     let now = reader.now;
+    let inputs = reader.inputs.clone();
     let scanning = reader.scan(api, move |rows, account| {
-        let found = steps.runners(rows, account, now, has_room)?;
+        let found = steps.runners(Facts { rows, account, now }, &inputs, has_room)?;
         let mut names = Vec::with_capacity(found.principals.len());
         for principal in &found.principals {
             names.push(name_of(rows, account, principal)?);
@@ -162,7 +164,11 @@ async fn can_run_all(api: &Api, call: &Call, Checker(reader): &Checker, user: &s
         }
         Some(account) => {
             let is_barred = subject::is_barred(&reader.rows, account, id, reader.now)?;
-            let stop = steps.stop(&reader.rows, account, &Principal::Subject(id), reader.now)?;
+            let stop = steps.stop(
+                Facts { rows: &reader.rows, account, now: reader.now },
+                &Principal::Subject(id),
+                &reader.inputs,
+            )?;
             StepsVerdict {
                 can_run: stop.is_none(),
                 stopped_by: stop.map(ToString::to_string),

@@ -112,7 +112,7 @@ impl App {
     }
 
     /// Checks a token for one profile: a genuine token of any other issuer or audience is [`BadToken::OfOtherApi`].
-    fn judge_for(
+    pub(super) fn judge_for(
         &self,
         view: &View,
         profile: TokenProfile,

@@ -1,18 +1,22 @@
 //! Answers whether a principal has a permission and why, and who has it. Changes nothing.
 
+mod conditions;
 mod explain;
 mod search;
 
 use conclave_cluster::state::View;
 
 use super::permit::{Check, Permit};
-use super::read_budget::has_room;
+use super::read_budget::{count_as_rows, has_room};
 use super::{App, Failure};
-use crate::domain::decision::{self, Decision, Facts, Question};
+use crate::domain::binding::Target;
+use crate::domain::decision::{self, Facts, Inputs, Question, Verdict};
 use crate::domain::group::nested;
 use crate::domain::{
-    AccountId, GroupId, Permission, Principal, Rejection, RoleName, Timestamp, effective, end_date, role,
+    AccountId, GroupId, Permission, Principal, Rejection, RoleName, Timestamp, condition, effective,
+    end_date, role,
 };
+pub use conditions::{ConditionNarrator, word_comparison};
 pub use explain::Explained;
 
 /// The principals that have a permission.
@@ -35,6 +39,11 @@ pub struct Holder {
 }
 
 impl App {
+    /// The inputs of a question without properties, context or token.
+    pub fn base_inputs(&self, current: &View) -> Inputs {
+        Inputs { charge_rows: count_as_rows, ..Inputs::at(self.ahead(current).date(self.now(current))) }
+    }
+
     /// Decides for `check`, AuthZEN and the console. The rows of `permit` may be those of a past revision, but `current` tells what
     /// has expired.
     pub fn decide(
@@ -42,9 +51,9 @@ impl App {
         permit: &Permit<Check>,
         current: &View,
         question: Question<'_>,
-    ) -> Result<Decision, Rejection> {
+    ) -> Result<Verdict, Rejection> {
         self.check_end_date(current, permit.account(), question.principal)?;
-        decision::decide(facts(permit, self.now(current)), question)
+        decision::judge(facts(permit, self.now(current)), question)
     }
 
     /// Rejects a check about a principal whose end date has passed, until the expiry is applied. `current` must not be the rows
@@ -69,16 +78,18 @@ impl App {
         Ok(self.scans.run(permit.account(), move || read(facts(&permit, now))).await??)
     }
 
-    /// All principals that have a permission, at most `most`.
+    /// The principals that have a permission by a role on `*`, at most `most`. Conditions read the resource, if there is one.
     pub async fn list_holders(
         &self,
-        permit: &Permit<Check>,
-        permission: &Permission,
+        (permit, current): (&Permit<Check>, &View),
+        asked: (Permission, Option<Target>),
+        inputs: Inputs,
         most: usize,
     ) -> Result<Holders, Failure> {
-        let permit = permit.clone();
-        let permission = permission.clone();
-        Ok(self.scans.run(permit.account(), move || who_can(&permit, &permission, most)).await??)
+        self.scan_facts((permit, current), move |facts| {
+            who_can(facts, (&asked.0, asked.1.as_ref()), &inputs, most)
+        })
+        .await
     }
 }
 
@@ -86,8 +97,14 @@ fn facts(permit: &Permit<Check>, now: Timestamp) -> Facts<'_> {
     Facts { rows: permit.rows(), account: permit.account(), now }
 }
 
-fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Result<Holders, Rejection> {
-    let (rows, account) = (permit.rows(), permit.account());
+fn who_can(
+    facts: Facts<'_>,
+    (permission, resource): (&Permission, Option<&Target>),
+    inputs: &Inputs,
+    most: usize,
+) -> Result<Holders, Rejection> {
+    let Facts { rows, account, .. } = facts;
+    let is_restricted = condition::is_restricted(rows, account, permission.as_str());
     let (mut holders, mut is_cut) = (Vec::new(), false);
     let mut listed_groups = 0;
     for name in role::which_hold(rows, account, permission.as_str())? {
@@ -102,6 +119,11 @@ fn who_can(permit: &Permit<Check>, permission: &Permission, most: usize) -> Resu
         for (principal, group) in active {
             if listed_groups > MAX_LISTED_GROUPS || !has_room() {
                 return Ok(Holders { holders, is_cut: true });
+            }
+
+            let question = Question { principal: &principal, permission, resource, inputs };
+            if is_restricted && !decision::decide(facts, question)?.is_allowed() {
+                continue;
             }
 
             let through = match group {

@@ -5,6 +5,7 @@
 
 mod changes;
 mod clients;
+mod conditions;
 mod contents;
 mod organizations;
 mod users;

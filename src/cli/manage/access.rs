@@ -235,7 +235,8 @@ fn rows_of_user(listed: &Value) -> Vec<Value> {
 fn rows_of_entry(kind: &str, entry: &Value) -> Vec<Value> {
     let on = entry.get("on").map(|on| format!(" on {}", print::plain(on)));
     let until = date(entry, "expires_at").map(|end| format!(" until {end}"));
-    let name = [text(entry, "name"), on.unwrap_or_default(), until.unwrap_or_default()].concat();
+    let conditional = entry.get("conditional").map(|_| " (under a condition)".to_owned());
+    let name: String = [Some(text(entry, "name")), on, until, conditional].into_iter().flatten().collect();
 
     let row = |path: &Value| json!({"type": kind, "name": name, "path": describe_path(path), "granted_by": describe_grants(path)});
     match list(entry, "paths") {

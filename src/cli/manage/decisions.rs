@@ -24,6 +24,8 @@ pub(crate) enum AccessCommand {
         /// Resource, such as `record/42`.
         #[arg(value_name = "TYPE/ID")]
         resource: ResourceArg,
+        #[command(flatten)]
+        values: ValueArgs,
     },
     /// List the users who may do something with a resource.
     Subjects {
@@ -35,6 +37,8 @@ pub(crate) enum AccessCommand {
         /// List service accounts instead of users.
         #[arg(long)]
         service_accounts: bool,
+        #[command(flatten)]
+        values: ValueArgs,
         #[command(flatten)]
         limit: Limit,
     },
@@ -48,6 +52,8 @@ pub(crate) enum AccessCommand {
         #[arg(value_name = "TYPE", value_parser = resources::parse_type)]
         kind: String,
         #[command(flatten)]
+        values: ValueArgs,
+        #[command(flatten)]
         limit: Limit,
     },
     /// List what a user or service account may do with a resource.
@@ -57,6 +63,8 @@ pub(crate) enum AccessCommand {
         /// Resource, such as `record/42`.
         #[arg(value_name = "TYPE/ID")]
         resource: ResourceArg,
+        #[command(flatten)]
+        values: ValueArgs,
         #[command(flatten)]
         limit: Limit,
     },
@@ -73,8 +81,24 @@ pub(crate) struct SubjectArgs {
     service_account: Option<String>,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct ValueArgs {
+    /// Value of the request for conditions, such as `action.amount=500` or `context.ip=203.0.113.7`. It is read as JSON, or else as
+    /// text. Can be repeated.
+    #[arg(long = "with", value_name = "PATH=VALUE", value_parser = parse_value)]
+    values: Vec<RequestValue>,
+}
+
+#[derive(Clone, Debug)]
+struct RequestValue {
+    /// From the top of an evaluation.
+    keys: Vec<String>,
+    value: Value,
+}
+
 pub(super) const EXAMPLES: &str = "Examples:
   conclave access explain --user maya read record/42
+  conclave access explain --user maya refund order/7 --with action.amount=500
   conclave access subjects read record/42
   conclave access resources --user maya read record
   conclave access actions --service-account billing record/42";
@@ -88,24 +112,24 @@ const PAGE: usize = 1000;
 
 pub(super) async fn run(api: &mut Connection, command: AccessCommand) -> Result<(), Failure> {
     match command {
-        AccessCommand::Explain { subject, action, resource } => {
+        AccessCommand::Explain { subject, action, resource, values } => {
             let body =
                 json!({"subject": subject.resolve(), "action": {"name": action}, "resource": resource.0});
-            explain(api, body).await
+            explain(api, values.add_to(body)).await
         }
-        AccessCommand::Subjects { action, resource, service_accounts, limit } => {
+        AccessCommand::Subjects { action, resource, service_accounts, values, limit } => {
             let kind = if service_accounts { "service_account" } else { "user" };
             let body = json!({"subject": {"type": kind}, "action": {"name": action}, "resource": resource.0});
-            search(api, "/access/v1/search/subject", body, limit, SUBJECT_COLUMNS).await
+            search(api, "/access/v1/search/subject", values.add_to(body), limit, SUBJECT_COLUMNS).await
         }
-        AccessCommand::Resources { subject, action, kind, limit } => {
+        AccessCommand::Resources { subject, action, kind, values, limit } => {
             let body =
                 json!({"subject": subject.resolve(), "action": {"name": action}, "resource": {"type": kind}});
-            search(api, "/access/v1/search/resource", body, limit, RESOURCE_COLUMNS).await
+            search(api, "/access/v1/search/resource", values.add_to(body), limit, RESOURCE_COLUMNS).await
         }
-        AccessCommand::Actions { subject, resource, limit } => {
+        AccessCommand::Actions { subject, resource, values, limit } => {
             let body = json!({"subject": subject.resolve(), "resource": resource.0});
-            search(api, "/access/v1/search/action", body, limit, ACTION_COLUMNS).await
+            search(api, "/access/v1/search/action", values.add_to(body), limit, ACTION_COLUMNS).await
         }
     }
 }
@@ -119,6 +143,34 @@ impl SubjectArgs {
     }
 }
 
+impl ValueArgs {
+    fn add_to(self, mut body: Value) -> Value {
+        for RequestValue { keys, value } in self.values {
+            let place = keys.into_iter().try_fold(&mut body, |object, key| {
+                Some(object.as_object_mut()?.entry(key).or_insert_with(|| json!({})))
+            });
+            if let Some(place) = place {
+                *place = value;
+            }
+        }
+        body
+    }
+}
+
+fn parse_value(text: &str) -> Result<RequestValue, &'static str> {
+    const RULE: &str =
+        "write PATH=VALUE, with a path that begins with subject., resource., action. or context.";
+    let (path, value) = text.split_once('=').ok_or(RULE)?;
+    let keys = match path.split_once('.').ok_or(RULE)? {
+        ("context", _) => path.to_owned(),
+        (root @ ("subject" | "resource" | "action"), rest) => format!("{root}.properties.{rest}"),
+        _ => return Err(RULE),
+    };
+
+    let value = serde_json::from_str(value).unwrap_or_else(|_| value.into());
+    Ok(RequestValue { keys: keys.split('.').map(str::to_owned).collect(), value })
+}
+
 async fn explain(api: &mut Connection, body: Value) -> Result<(), Failure> {
     let explanation = api.send(Request::new(Method::POST, &["explain"]).json(body).read_only()).await?;
     if api.prints_json {
@@ -130,6 +182,13 @@ async fn explain(api: &mut Connection, body: Value) -> Result<(), Failure> {
     let mut lines = vec![("decision", decision.to_owned()), ("reason", text(&explanation, "reason"))];
     for field in ["allowed_by", "closest"] {
         lines.extend(list(&explanation, field).iter().map(|grant| (field, describe_grant(grant, &names))));
+    }
+    for condition in list(&explanation, "conditions").iter().filter(|one| text(one, "holds") != "true") {
+        lines.push((
+            "not_met",
+            format!("condition {} ({})", text(condition, "name"), text(condition, "state")),
+        ));
+        lines.extend(list(condition, "failed").iter().map(|test| ("failed", text(test, "reason"))));
     }
     print::pairs(&lines)?;
 

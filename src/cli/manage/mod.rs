@@ -13,6 +13,7 @@ mod api;
 mod api_keys;
 mod apps;
 mod audit;
+mod conditions;
 mod connection;
 mod contexts;
 mod credentials;
@@ -112,6 +113,9 @@ pub(super) enum ManageCommand {
     /// Manage themes: the look and the words of the sign-in pages.
     #[command(alias = "themes", after_help = themes::EXAMPLES)]
     Theme(Connected<themes::ThemeCommand>),
+    /// Manage conditions: when a permission holds.
+    #[command(alias = "conditions", after_help = conditions::EXAMPLES)]
+    Condition(Connected<conditions::ConditionCommand>),
     /// Manage hooks: your own logic at registration, sign-in and token issuance.
     #[command(alias = "hooks", after_help = hooks::EXAMPLES)]
     Hook(Connected<hooks::HookCommand>),
@@ -187,6 +191,9 @@ impl ManageCommand {
             Self::Policy(args) => {
                 Box::pin(access_policies::run(&mut Connection::open(&args.connection).await?, args.command))
                     .await
+            }
+            Self::Condition(args) => {
+                Box::pin(conditions::run(&mut Connection::open(&args.connection).await?, args.command)).await
             }
             Self::Hook(args) => {
                 Box::pin(hooks::run(&mut Connection::open(&args.connection).await?, args.command)).await

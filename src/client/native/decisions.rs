@@ -39,12 +39,8 @@ pub struct Action {
 }
 
 /// Asks whether a subject may perform an action on a resource.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Evaluation {
-    subject: Subject,
-    action: Action,
-    resource: ResourceId,
-}
+#[derive(Clone, PartialEq, Eq, Serialize)]
+pub struct Evaluation(Value);
 
 /// The result of an [`Evaluation`].
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
@@ -89,6 +85,9 @@ pub struct Explanation {
     /// Whether there may be more roles than are listed.
     #[serde(default)]
     pub truncated: bool,
+    /// The conditions of the permission, each with its failed tests.
+    #[serde(default)]
+    pub conditions: Vec<Value>,
 }
 
 /// A role in an [`Explanation`].
@@ -166,8 +165,35 @@ impl Subject {
 
 impl Evaluation {
     /// `action` is a word such as `read`, or a whole permission.
+    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
     pub fn new(subject: Subject, action: impl Into<String>, resource: ResourceId) -> Self {
-        Self { subject, action: Action { name: action.into() }, resource }
+        Self(json!({"subject": subject, "action": {"name": action.into()}, "resource": resource}))
+    }
+
+    /// Also checks the access token, which must be for your API's `audience`. The `context` of a denial has its `reason`.
+    pub fn of_token(token: &str, audience: &str, action: impl Into<String>, resource: ResourceId) -> Self {
+        let subject = Subject { kind: "access_token".to_owned(), id: token.to_owned() };
+        Self::new(subject, action, resource).with("subject", "audience", audience)
+    }
+
+    /// Adds a value that conditions read as `ROOT.KEY`. The root is `subject`, `resource`, `action` or `context`.
+    #[must_use]
+    pub fn with(mut self, root: &str, key: &str, value: impl Into<Value>) -> Self {
+        let keys: &[&str] = if root == "context" { &[root, key] } else { &[root, "properties", key] };
+        let place = keys.iter().try_fold(&mut self.0, |object, key| {
+            Some(object.as_object_mut()?.entry(*key).or_insert_with(|| json!({})))
+        });
+        if let Some(place) = place {
+            *place = value.into();
+        }
+        self
+    }
+}
+
+/// It may have a token, and personal data.
+impl std::fmt::Debug for Evaluation {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Evaluation").field("action", &self.0.pointer("/action/name")).finish_non_exhaustive()
     }
 }
 
@@ -232,6 +258,12 @@ impl Decisions {
 }
 
 impl<T: DeserializeOwned + Send + 'static> Search<T> {
+    /// Adds a value for conditions, as [`Evaluation::with`] does.
+    pub fn with(mut self, root: &str, key: &str, value: impl Into<Value>) -> Self {
+        self.question = Evaluation(self.question).with(root, key, value).0;
+        self
+    }
+
     /// Sets the most results per page: 1 to 1,000, 100 by default.
     pub fn limit(mut self, limit: u16) -> Self {
         // Pages without results would never end.

@@ -20,6 +20,7 @@ mod bindings;
 mod checks;
 mod client_assertion;
 mod cluster;
+mod conditions;
 mod config;
 mod credential_authors;
 mod decisions;
@@ -120,6 +121,7 @@ pub use cluster::{
     Admin, ClusterStatus, KeyStatus, ListedAccount, MemberStatus, NewAdmin, NodeRole, Operator,
     OperatorRights, Operators, ReloadedKeys, ReopenedAccount, SealingKey, SealingRole,
 };
+pub use conditions::{Condition, ConditionReport, ConditionSettings, Conditions, ReportedCheck};
 pub use config::{ConfigChange, ConfigFieldChange, ConfigPlan, ConfigRequest};
 pub use credential_authors::{CredentialAuthors, CredentialReviewSettings};
 pub use decisions::{

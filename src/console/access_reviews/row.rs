@@ -141,6 +141,7 @@ fn list_warnings(visit: &ReviewVisit<'_>, shown: &ShownItem) -> Vec<&'static str
     let has_access =
         shown.at_close.as_ref().is_some_and(|one| !one.held.is_empty() || !one.eligible.is_empty());
     warnings.extend((has_access && shown.item.state == ItemState::Removed).then_some("Had other access"));
+    warnings.extend(shown.is_conditional.then_some("Under a condition"));
     warnings.extend(shown.is_added_at_close.then_some("Granted during the review"));
     warnings.extend(shown.is_self_decided.then_some("Not independent"));
     warnings

@@ -35,7 +35,7 @@ pub(super) struct Choice {
 const RANGES: [(&str, u64); 3] = [("Today", 0), ("Last 7 days", 6), ("Last 30 days", 29)];
 
 /// Groups of actions that the page offers as a filter.
-const KINDS: [(&str, &str); 19] = [
+const KINDS: [(&str, &str); 20] = [
     ("session.*", "Sign-ins and sessions"),
     ("user.*", "Users"),
     ("invitation.*", "Invitations"),
@@ -51,6 +51,7 @@ const KINDS: [(&str, &str); 19] = [
     ("directory.*", "SCIM clients"),
     ("api-key.*", "API keys"),
     ("client.*", "Applications"),
+    ("condition.*", "Conditions"),
     ("hook.*", "Hooks"),
     ("webhook.*", "Webhooks"),
     ("settings.*", "Settings"),

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use tokio::sync::mpsc;
 use warp::http::header::{CONTENT_DISPOSITION, HeaderValue};
 
+use super::conditions::read_values;
 use super::input::{read, read_resource};
 use crate::api::Answer;
 use crate::api::checked::Checked;
@@ -16,7 +17,8 @@ use crate::app::{App, Caller, Permit};
 use crate::csv;
 use crate::domain::authority::permission;
 use crate::domain::binding::{self, BindingKey, Filter, Grantee, Target};
-use crate::domain::decision::{Facts, Reach};
+use crate::domain::condition;
+use crate::domain::decision::{self, Facts, Inputs, Reach};
 use crate::domain::group::{self, nested};
 use crate::domain::{GroupId, Permission, Principal, Rejection, Timestamp, role, service, user};
 use crate::http::problem::Problem;
@@ -28,12 +30,16 @@ use crate::page::Page;
 struct Question {
     permission: String,
     resource: Option<String>,
+    values: Option<String>,
 }
 
 /// Writes lines, with the names that the signed-in user may read.
 struct Table {
     permit: Permit<Check>,
     now: Timestamp,
+    permission: Permission,
+    on: Option<Target>,
+    inputs: Inputs,
     names_users: bool,
     names_services: bool,
     names_groups: bool,
@@ -44,15 +50,20 @@ const COLUMNS: [&str; 7] = ["type", "id", "name", "login", "role", "on", "throug
 const PAGE: usize = 500;
 
 pub(super) async fn export(page: &Page<'_>) -> Answer {
-    let Question { permission: text, resource } = page.call.query()?;
+    let Question { permission: text, resource, values } = page.call.query()?;
     let invalid = |input: FieldInput| Problem::bad_request("invalid_value", input.sentence());
     let on = resource.as_deref().map(|text| read_resource(page, text)).transpose().map_err(invalid)?;
     let requested = read(&text, on.as_ref(), &[]).map_err(invalid)?;
+
+    let inputs = read_values(page, values.as_deref().unwrap_or_default()).map_err(invalid)?;
 
     let reading = page.begin_long_read()?;
     let table = Table {
         permit: page.permit()?,
         now: page.now(),
+        permission: requested.clone(),
+        on: on.clone(),
+        inputs,
         names_users: page.holds(permission::READ_USERS)?,
         names_services: page.holds(permission::READ_SERVICES)?,
         names_groups: page.holds(permission::READ_GROUPS)?,
@@ -60,7 +71,7 @@ pub(super) async fn export(page: &Page<'_>) -> Answer {
     page.audit_check(Checked::holders(&requested, on.as_ref()), true);
 
     let (caller, used) = (page.caller.clone(), table.list_used_permissions());
-    let write = move |to: mpsc::Sender<Bytes>| table.write(&requested, on.as_ref(), to);
+    let write = move |to: mpsc::Sender<Bytes>| table.write(to);
     let receiver =
         page.app.start_download(page.account, reading, write, move |app| authorize(app, &caller, &used));
 
@@ -96,7 +107,8 @@ impl Table {
         all.into_iter().filter_map(|(name, is_used)| is_used.then_some(name)).collect()
     }
 
-    fn write(&self, requested: &Permission, on: Option<&Target>, to: mpsc::Sender<Bytes>) -> io::Result<()> {
+    fn write(&self, to: mpsc::Sender<Bytes>) -> io::Result<()> {
+        let requested = &self.permission;
         let (rows, account) = (self.permit.rows(), self.permit.account());
         let roles = role::which_hold(rows, account, requested.as_str()).map_err(io::Error::other)?;
         let everywhere = roles.iter().map(|role| Filter {
@@ -104,7 +116,8 @@ impl Table {
             role: Some(role.clone()),
             on: Some(Target::all()),
         });
-        let reach = Reach::of(Facts { rows, account, now: self.now }, on).map_err(io::Error::other)?;
+        let reach =
+            Reach::of(Facts { rows, account, now: self.now }, self.on.as_ref()).map_err(io::Error::other)?;
         let targets = reach.targets_for(requested).iter();
         let within_reach = targets.map(|target| Filter { on: Some(target.clone()), ..Filter::default() });
 
@@ -137,13 +150,31 @@ impl Table {
                 Grantee::Group(group) => nested::all_members_of(rows, account, group, after.as_ref(), PAGE)
                     .map_err(io::Error::other)?,
             };
-            for member in members.iter().filter(|one| one.standing(rows, account).is_ok()) {
-                output.push(&self.format_line(*member, key).map_err(io::Error::other)?)?;
+            for member in &members {
+                if self.is_allowed(member).map_err(io::Error::other)? {
+                    output.push(&self.format_line(*member, key).map_err(io::Error::other)?)?;
+                }
             }
 
             let Some(last) = members.get(PAGE - 1) else { return Ok(()) };
             after = Some(*last);
         }
+    }
+
+    /// For a principal that a binding gives the permission.
+    fn is_allowed(&self, principal: &Principal) -> Result<bool, Rejection> {
+        let facts = Facts { rows: self.permit.rows(), account: self.permit.account(), now: self.now };
+        if !condition::is_restricted(facts.rows, facts.account, self.permission.as_str()) {
+            return Ok(principal.standing(facts.rows, facts.account).is_ok());
+        }
+
+        let question = decision::Question {
+            principal,
+            permission: &self.permission,
+            resource: self.on.as_ref(),
+            inputs: &self.inputs,
+        };
+        Ok(decision::decide(facts, question)?.is_allowed())
     }
 
     fn format_line(&self, principal: Principal, key: &BindingKey) -> Result<String, Rejection> {

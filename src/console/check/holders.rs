@@ -2,18 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use super::{CheckResult, MOST, Row, Source, on_resource};
+use super::conditions::note_conditions;
+use super::{CheckQuery, CheckResult, MOST, Row, Source, on_resource};
 use crate::api::checked::Checked;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::bindings::{Grantees, list_on};
 use crate::domain::binding::{Binding, Grantee, Target};
-use crate::domain::decision::{Facts, Reach};
-use crate::domain::{Permission, Principal, Rejection, role};
+use crate::domain::decision::{self, Facts, Inputs, Question, Reach};
+use crate::domain::{Permission, Principal, Rejection, condition, role};
 use crate::http::problem::Problem;
 use crate::http::query::encode;
 use crate::members::Names;
 use crate::page::Page;
+use crate::picker;
 use crate::resources::NO_INHERITANCE;
 
 /// The most bindings on a resource and its ancestors that the page searches. The export has no such limit.
@@ -22,10 +24,13 @@ const MAX_SEARCHED: usize = 20_000;
 pub(super) async fn list(
     page: &Page<'_>,
     permit: &Permit<Check>,
-    requested: &Permission,
-    on: Option<&Target>,
+    (requested, on): (&Permission, Option<&Target>),
+    inputs: &Inputs,
 ) -> Result<CheckResult, Problem> {
-    let found = page.app.list_holders(permit, requested, MOST).await?;
+    let found = page
+        .app
+        .list_holders((permit, page.view), (requested.clone(), on.cloned()), inputs.clone(), MOST)
+        .await?;
     let mut holders: BTreeMap<Principal, Vec<Source>> = BTreeMap::new();
     for holder in found.holders {
         let group = holder.through.last().copied();
@@ -36,7 +41,9 @@ pub(super) async fn list(
     let reach = Reach::of(page.facts(), on)?;
     let wanted = requested.clone();
     let within = reach.clone();
-    let scan = page.app.scan_facts((permit, page.view), move |facts| list_granting(facts, &wanted, &within));
+    let given = inputs.clone();
+    let scan =
+        page.app.scan_facts((permit, page.view), move |facts| list_granting(facts, &wanted, &within, &given));
     let (bindings, is_cut) = scan.await?;
 
     let mut bound = Grantees::new(page, &bindings)?;
@@ -46,13 +53,21 @@ pub(super) async fn list(
     let is_yes = !rows.is_empty() || !bindings.is_empty();
     page.audit_check(Checked::holders(requested, on), is_yes);
 
-    let place = if on.is_some() { " on all resources" } else { "" };
+    let is_restricted = condition::is_restricted(page.view, page.account, requested.as_str());
+    let place = if is_restricted && on.is_some() {
+        " here, by a role on all resources"
+    } else if on.is_some() {
+        " on all resources"
+    } else {
+        ""
+    };
     let everywhere = match rows.len() {
         count if found.is_cut => {
             format!(
                 "At least {count} users and service accounts have {requested}{place}. The export lists all."
             )
         }
+        0 if is_restricted => format!("Nobody has {requested} by a role on all resources."),
         0 => format!("Nobody has a role that grants {requested}{place}."),
         1 => format!("1 user or service account has {requested}{place}."),
         count => format!("{count} users and service accounts have {requested}{place}."),
@@ -70,9 +85,14 @@ pub(super) async fn list(
     };
     let note =
         if reach.has_too_many_ancestors { format!("{NO_INHERITANCE} {note}") } else { note.to_owned() };
+    let conditions = note_conditions(page, requested)?;
+    let note = note + &conditions;
 
     let state = if is_yes || is_cut || found.is_cut { "" } else { "off" };
-    let query = encode(&[("permission", requested.as_str()), ("resource", on.map_or("", Target::as_str))]);
+    let values = picker::read_query::<CheckQuery>(page)?.values;
+    let mut pairs = vec![("permission", requested.as_str()), ("resource", on.map_or("", Target::as_str))];
+    pairs.extend(values.as_deref().map(|json| ("values", json)));
+    let query = encode(&pairs);
     let export = state.is_empty().then(|| format!("/console/{}/check.csv?{query}", page.account));
     Ok(CheckResult { state, sentence, rows, bound, note, export, ..CheckResult::default() })
 }
@@ -82,7 +102,7 @@ fn list_rows(page: &Page<'_>, holders: BTreeMap<Principal, Vec<Source>>) -> Resu
     let mut rows = Vec::new();
     for (principal, roles) in holders {
         let holder = names.of(&principal)?;
-        rows.push(Row { name: holder.name.clone(), holder: Some(holder), roles });
+        rows.push(Row { name: holder.name.clone(), holder: Some(holder), roles, is_conditional: false });
     }
     rows.sort_by_cached_key(|row| row.name.to_lowercase());
     Ok(rows)
@@ -93,6 +113,7 @@ fn list_granting(
     facts: Facts<'_>,
     requested: &Permission,
     reach: &Reach,
+    inputs: &Inputs,
 ) -> Result<(Vec<Binding>, bool), Rejection> {
     let Facts { rows, account, now } = facts;
     let mut found = list_on(facts, reach.targets_for(requested), MAX_SEARCHED)?;
@@ -100,9 +121,18 @@ fn list_granting(
 
     let roles = role::which_hold(rows, account, requested.as_str())?;
     found.retain(|binding| roles.contains(&binding.key.role) && reach.applies(binding, requested, now));
-    found.retain(|binding| match binding.key.grantee {
-        Grantee::Principal(principal) => principal.standing(rows, account).is_ok(),
-        Grantee::Group(_) => true,
-    });
-    Ok((found, is_cut))
+
+    let mut granting = Vec::new();
+    for binding in found {
+        let is_granting = match &binding.key.grantee {
+            Grantee::Principal(principal) => {
+                let question =
+                    Question { principal, permission: requested, resource: reach.targets.first(), inputs };
+                decision::decide(facts, question)?.is_allowed()
+            }
+            Grantee::Group(_) => true,
+        };
+        granting.extend(is_granting.then_some(binding));
+    }
+    Ok((granting, is_cut))
 }

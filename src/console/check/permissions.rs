@@ -9,7 +9,7 @@ use crate::domain::authority::permission;
 use crate::domain::binding::Target;
 use crate::domain::decision::{self, Decision, Facts, Question, Reach};
 use crate::domain::effective::Grant;
-use crate::domain::{Permission, Principal, Rejection, role};
+use crate::domain::{Permission, Principal, Rejection, condition, role};
 use crate::http::problem::Problem;
 use crate::members::{Names, quoted};
 use crate::page::Page;
@@ -34,15 +34,17 @@ pub(super) async fn list(
 
     let name = quoted(&Names::new(page)?.of(who)?.name);
     let everything = Permission::parse(permission::EVERYTHING)?;
-    let question = Question { principal: who, permission: &everything, resource: None };
-    match page.app.decide(permit, page.view, question)? {
-        Decision::Root => {
-            return Ok(result("", format!("{name} is the root user, who has all permissions.")));
-        }
-        Decision::Inactive => {
-            return Ok(result("bad", format!("{name} is disabled, and has no permissions.")));
-        }
-        Decision::Granted | Decision::NoRole | Decision::TooManyAncestors => {}
+    let inputs = &page.app.base_inputs(page.view);
+    let question = Question { principal: who, permission: &everything, resource: None, inputs };
+    let decision = page.app.decide(permit, page.view, question)?.decision;
+    let has_conditions = condition::has_enforced(page.view, page.account);
+
+    if decision == Decision::Root {
+        let limit = if has_conditions { " Some hold only under a condition." } else { "" };
+        return Ok(result("", format!("{name} is the root user, who has all permissions.{limit}")));
+    }
+    if decision == Decision::Inactive {
+        return Ok(result("bad", format!("{name} is disabled, and has no permissions.")));
     }
 
     let reach = Reach::of(page.facts(), on)?;
@@ -75,7 +77,12 @@ pub(super) async fn list(
     if held.is_empty() {
         return Ok(CheckResult { note, ..result("off", format!("{name} has no permissions{place}.")) });
     }
-    let row = |(one, roles): (Permission, _)| Row { name: one.to_string(), holder: None, roles };
+    let row = |(one, roles): (Permission, _)| Row {
+        is_conditional: has_conditions && condition::is_restricted(page.view, page.account, one.as_str()),
+        name: one.to_string(),
+        holder: None,
+        roles,
+    };
     let rows = held.into_iter().map(row).collect();
     Ok(CheckResult { rows, note, ..result("", format!("{name} has these permissions{place}.")) })
 }

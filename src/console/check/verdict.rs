@@ -1,14 +1,12 @@
 //! Whether a principal has a permission, with the bindings that grant it or nearly do.
 
-use super::CheckResult;
+use super::{CheckResult, ConditionOutcome};
 use crate::api::checked::Checked;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::bindings::Assignments;
 use crate::domain::authority::permission;
-use crate::domain::binding::Target;
 use crate::domain::decision::{MAX_NEAR_MISSES, NearMiss, Question};
-use crate::domain::{Permission, Principal};
 use crate::http::problem::Problem;
 use crate::page::Page;
 
@@ -16,23 +14,19 @@ use crate::page::Page;
 pub(super) async fn check(
     page: &Page<'_>,
     permit: &Permit<Check>,
-    who: &Principal,
-    requested: &Permission,
-    on: Option<&Target>,
+    question: Question<'_>,
 ) -> Result<CheckResult, Problem> {
-    let result = explain(page, permit, who, requested, on).await?;
-    page.audit_check(Checked::decision(Some(*who), requested, on), result.is_allowed());
+    let result = explain(page, permit, question).await?;
+    let checked = Checked::decision(Some(*question.principal), question.permission, question.resource);
+    page.audit_check(checked, result.is_allowed());
     Ok(result)
 }
 
 pub(super) async fn explain(
     page: &Page<'_>,
     permit: &Permit<Check>,
-    who: &Principal,
-    requested: &Permission,
-    on: Option<&Target>,
+    question: Question<'_>,
 ) -> Result<CheckResult, Problem> {
-    let question = Question { principal: who, permission: requested, resource: on };
     let explained = page.app.explain(page.caller, (permit, page.view), question).await?;
     let is_allowed = explained.explanation.decision.is_allowed();
 
@@ -46,7 +40,7 @@ pub(super) async fn explain(
     if !explanation.allowed_by.is_empty() {
         let mut reasons = Assignments::new(page, explanation.allowed_by, None)?;
         reasons.is_cut |= explanation.is_truncated;
-        if let Some(on) = on {
+        if let Some(on) = question.resource {
             reasons.mark_inherited(on);
         }
         result.explanation = Some(("Granted by", reasons));
@@ -58,6 +52,10 @@ pub(super) async fn explain(
         result.explanation = Some((title, Assignments::new(page, misses, None)?));
     }
     if reads_roles {
+        let conditions =
+            explanation.conditions.iter().map(|one| ConditionOutcome::new(page, one, question.inputs));
+        result.conditions = conditions.collect::<Result<_, _>>()?;
+
         let unassigned = explanation.closest.iter().filter(|miss| miss.grant().is_none());
         result.other_roles = unassigned.map(NearMiss::role).cloned().collect();
         if explanation.closest.len() == MAX_NEAR_MISSES {

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use super::{TITLE, Tabs, tabs};
 use crate::api::Answer;
 use crate::api::native::export::{self, ExportError, ExportQuery};
+use crate::domain::condition;
 use crate::frame::{Frame, Section};
 use crate::page::Page;
 
@@ -18,6 +19,7 @@ struct ExportForm {
     /// The value, label and description of each format.
     formats: Vec<(&'static str, &'static str, &'static str)>,
     may_export_hashes: bool,
+    has_conditions: bool,
 }
 
 #[derive(Deserialize)]
@@ -35,6 +37,7 @@ pub(super) async fn show_form(page: &Page<'_>) -> Answer {
         frame: Frame::new(page, Section::Imports, TITLE)?,
         tabs: tabs(page, "export")?,
         formats: ExportFormat::ALL.into_iter().map(described).collect(),
+        has_conditions: condition::has_enforced(page.view, page.account),
         may_export_hashes: page.app.may_export_passwords(page.view, page.caller)?,
     })
 }

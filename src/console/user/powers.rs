@@ -7,7 +7,7 @@ use crate::api::checked::Checked;
 use crate::app::Permit;
 use crate::app::permit::Check;
 use crate::domain::decision::{Decision, Question};
-use crate::domain::{Permission, RoleName, effective, role};
+use crate::domain::{Permission, RoleName, condition, effective, role};
 use crate::http::problem::Problem;
 
 pub(super) struct Powers {
@@ -40,8 +40,11 @@ impl Powers {
             }
         }
         let more = all.len().saturating_sub(SHOWN);
-        let list =
-            all.into_iter().take(SHOWN).map(|(permission, roles)| (permission, joined(&roles))).collect();
+        let describe = |(permission, roles): (Permission, Vec<RoleName>)| {
+            let is_restricted = condition::is_restricted(rows, account, permission.as_str());
+            (permission, joined(&roles) + if is_restricted { " (under a condition)" } else { "" })
+        };
+        let list = all.into_iter().take(SHOWN).map(describe).collect();
 
         let permit = permit_for::<Check>(about.page)?;
         let answer = match permit.as_ref().zip(input) {
@@ -58,8 +61,9 @@ async fn answer(about: &About<'_>, permit: &Permit<Check>, input: String) -> Res
         Err(rejection) => return Ok(CheckResult { input, is_yes: false, why: format!("{rejection}.") }),
     };
     let principal = about.principal();
-    let question = Question { principal: &principal, permission: &permission, resource: None };
     let page = about.page;
+    let inputs = &page.app.base_inputs(page.view);
+    let question = Question { principal: &principal, permission: &permission, resource: None, inputs };
     let explanation = page.app.explain(page.caller, (permit, page.view), question).await?.explanation;
     let is_yes = explanation.decision.is_allowed();
     page.audit_check(Checked::decision(Some(principal), &permission, None), is_yes);
@@ -72,7 +76,11 @@ async fn answer(about: &About<'_>, permit: &Permit<Check>, input: String) -> Res
             let others = if explanation.is_truncated { " and others" } else { "" };
             format!("Granted by {}{others}", joined(&roles.into_iter().collect::<Vec<_>>()))
         }
-        Decision::NoRole | Decision::TooManyAncestors => "No role grants it on all resources".to_owned(),
+        Decision::ConditionFailed => "It holds only under a condition".to_owned(),
+        Decision::NoRole
+        | Decision::TooManyAncestors
+        | Decision::WrongOrganization
+        | Decision::InsufficientScope => "No role grants it on all resources".to_owned(),
         Decision::Inactive => "The user is disabled".to_owned(),
     };
     Ok(CheckResult { input, is_yes, why })

@@ -1,6 +1,7 @@
 //! Decides whether a principal has a permission, optionally on a resource.
 //!
-//! [`decide`] is the only place that does. [`explain`] describes its result, and [`search`] confirms each candidate with it.
+//! [`judge`] is the only place that does. [`explain`] describes its result, and [`search`] confirms each candidate with it.
+//! A role must grant the permission, and all its enforced [conditions](crate::condition) must hold, also for the root user.
 //!
 //! # Why only the permissions of the resource's type are inherited
 //! A move requires `TYPE:*`, and cannot walk the bindings of the new parent. If `pay:out` were inherited too, whoever has it on one
@@ -11,13 +12,19 @@
 //! type hold whatever the ancestors are. Otherwise one move could lock the owner out of a resource.
 
 mod candidates;
+mod case;
 mod explanation;
+mod inputs;
 pub mod search;
+pub mod subject;
 
 use crate::authority::permission::{EVERYTHING, is_administrative};
 use crate::binding::{Binding, Target};
-use crate::{AccountId, Permission, Principal, Read, Rejection, Timestamp, effective, resource};
+use crate::condition::ConditionName;
+use crate::{AccountId, Permission, Principal, Read, Rejection, Timestamp, resource};
+pub(crate) use case::Case;
 pub use explanation::{Explanation, MAX_NEAR_MISSES, MAX_REASONS, NearMiss, explain, list_reaching};
+pub use inputs::{Inputs, Properties, TokenFacts};
 
 /// The rows that decide, and the time by which bindings expire.
 #[derive(Clone, Copy)]
@@ -35,11 +42,12 @@ pub struct Question<'a> {
     pub permission: &'a Permission,
     /// Without it, only roles on `*` count.
     pub resource: Option<&'a Target>,
+    pub inputs: &'a Inputs,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// The root user may do everything.
+    /// The root user needs no role.
     Root,
     /// A role grants the permission.
     Granted,
@@ -48,6 +56,26 @@ pub enum Decision {
     Inactive,
     /// No role grants the permission without inheritance, and the resource has too many ancestors to inherit.
     TooManyAncestors,
+    /// The principal has the permission, but an enforced condition does not hold.
+    ConditionFailed,
+    /// The resource is not in the organization of the token, or is in one although the token has none.
+    WrongOrganization,
+    /// The token lacks a scope.
+    InsufficientScope,
+}
+
+/// A decision, with what its audit record says about conditions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Verdict {
+    pub decision: Decision,
+    /// The conditions that have denied. If the decision allows, those that would have denied, were they enforced.
+    pub failed: Vec<ConditionName>,
+}
+
+impl From<Decision> for Verdict {
+    fn from(decision: Decision) -> Self {
+        Self { decision, failed: Vec::new() }
+    }
 }
 
 impl Decision {
@@ -63,6 +91,9 @@ impl Decision {
             Self::NoRole => "no_role",
             Self::Inactive => "inactive_subject",
             Self::TooManyAncestors => "limit_reached",
+            Self::ConditionFailed => "condition_failed",
+            Self::WrongOrganization => "wrong_organization",
+            Self::InsufficientScope => "insufficient_scope",
         }
     }
 }
@@ -135,31 +166,13 @@ impl Reach {
 }
 
 /// Answers a question. Callers must also ask [`crate::end_date::check`].
+pub fn judge(facts: Facts<'_>, question: Question<'_>) -> Result<Verdict, Rejection> {
+    Case::open(facts, question)?.map_or(Ok(Decision::Inactive.into()), |case| case.judge())
+}
+
+/// The decision of [`judge`].
 pub fn decide(facts: Facts<'_>, question: Question<'_>) -> Result<Decision, Rejection> {
-    let Facts { rows, account, now } = facts;
-    let Question { principal, permission, resource } = question;
-    match principal.standing(rows, account) {
-        Ok(standing) if standing.is_root => return Ok(Decision::Root),
-        Ok(_) => {}
-        Err(Rejection::NotFound(_)) => return Ok(Decision::Inactive),
-        Err(other) => return Err(other),
-    }
-
-    let reach = Reach::of(facts, resource)?;
-    let targets = reach.targets_for(permission);
-    let whole_types: Vec<Target>;
-    let counted = if crate::organization::leaving::is_purging(rows, account, principal, &reach.targets)? {
-        whole_types = targets.iter().filter(|on| !on.is_single()).cloned().collect();
-        &whole_types
-    } else {
-        targets
-    };
-    if effective::give_on(rows, account, principal, (permission.as_str(), counted), now)? {
-        return Ok(Decision::Granted);
-    }
-
-    let is_cut = reach.has_too_many_ancestors && reach.inherits(permission) && !targets.is_empty();
-    Ok(if is_cut { Decision::TooManyAncestors } else { Decision::NoRole })
+    judge(facts, question).map(|verdict| verdict.decision)
 }
 
 #[cfg(test)]

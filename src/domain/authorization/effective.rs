@@ -281,12 +281,24 @@ pub(crate) fn give_on(
         return Ok(true);
     }
 
-    let all = Target::all();
-    let targets: Vec<_> = targets.iter().chain([&all]).collect();
+    let grants = |name: &RoleName| role::grants(rows, account, name, permission);
+    has_binding_on(rows, account, principal, targets.iter().chain([&Target::all()]), now, grants)
+}
+
+/// Whether the principal or one of its groups has a binding of a wanted role on one of `targets` at `now`.
+pub(crate) fn has_binding_on<'t>(
+    rows: &dyn Read,
+    account: AccountId,
+    principal: &Principal,
+    targets: impl Iterator<Item = &'t Target>,
+    now: Timestamp,
+    is_wanted: impl Fn(&RoleName) -> bool,
+) -> Result<bool, Rejection> {
+    let targets: Vec<_> = targets.collect();
     let groups = nested::all_grantees_of(rows, account, principal)?;
     for grantee in groups.ids().map(Grantee::Group).chain([Grantee::Principal(*principal)]) {
         for (role, validity) in binding::roles_on_any(rows, account, &grantee, &targets)? {
-            if !validity.has_expired(now) && role::grants(rows, account, &role, permission) {
+            if !validity.has_expired(now) && is_wanted(&role) {
                 return Ok(true);
             }
         }

@@ -4,6 +4,7 @@
 pub mod access_policy;
 pub mod authority;
 pub mod binding;
+pub mod condition;
 pub mod decision;
 pub mod delegation;
 pub mod effective;

@@ -1,6 +1,6 @@
 //! Registered resources: the objects of applications, with their parents. A role on an ancestor reaches a resource.
 //!
-//! Registration is optional, also for a parent. Attributes are stored for applications, and decide nothing.
+//! Registration is optional, also for a parent. Conditions read the attributes.
 //!
 //! Inherited access is never stored, so moving a resource with any number of descendants writes a few rows.
 //!
@@ -33,7 +33,7 @@ pub const MAX_PARENTS: usize = 8;
 /// The most ancestors from which a resource inherits.
 pub const MAX_ANCESTORS: usize = 64;
 
-/// A registered resource. Its attributes have a row of their own, so that decisions do not read them.
+/// A registered resource. Its attributes have a row of their own, which only conditions read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Registered {
     pub parents: BTreeSet<Target>,

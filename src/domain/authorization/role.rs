@@ -248,6 +248,7 @@ pub(crate) fn delete(context: &mut Context<'_>, name: &RoleName) -> Result<Reply
     let permissions = role.permissions.clone();
     membership::remove_members(context, name)?;
     binding::forget_role(context, name)?;
+    crate::condition::references::forget_role(context, name)?;
     delegation::forget_role(context, name)?;
     crate::organization::roles::forget_role(context, name)?;
     options::forget_role(context, name)?;

@@ -5,9 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::{
-    AccountId, Permission, Principal, Read, Rejection, Timestamp, authority, effective, role, subject,
-};
+use crate::decision::{self, Facts, Inputs, Question};
+use crate::{AccountId, Permission, Principal, Read, Rejection, effective, role, subject};
 
 /// The steps of a workflow, in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,46 +71,43 @@ impl Steps {
         text
     }
 
-    /// The first step that the principal may not do at `now`, if there is one. A disabled or deleted principal is
+    /// The first step that the principal may not do, if there is one. A disabled or deleted principal is
     /// stopped at the first step.
     pub fn stop(
         &self,
-        rows: &dyn Read,
-        account: AccountId,
+        facts: Facts<'_>,
         principal: &Principal,
-        now: Timestamp,
+        inputs: &Inputs,
     ) -> Result<Option<&Permission>, Rejection> {
         if let Principal::Subject(id) = principal
-            && subject::is_barred(rows, account, *id, now)?
+            && subject::is_barred(facts.rows, facts.account, *id, facts.now)?
         {
             return Ok(self.first());
         }
         for step in &self.0 {
-            match authority::holds(rows, account, principal, step.as_str()) {
-                Ok(true) => {}
-                Ok(false) | Err(Rejection::NotFound(_)) => return Ok(Some(step)),
-                Err(other) => return Err(other),
+            let question = Question { principal, permission: step, resource: None, inputs };
+            if !decision::decide(facts, question)?.is_allowed() {
+                return Ok(Some(step));
             }
         }
         Ok(None)
     }
 
-    /// The principals who can do every step at `now`, at most [`MAX_RUNNERS`]. The root user, who may do everything
+    /// The principals who can do every step, at most [`MAX_RUNNERS`]. The root user, who may do everything
     /// without a role, is not listed. The list is cut once `has_room` returns `false`.
     pub fn runners(
         &self,
-        rows: &dyn Read,
-        account: AccountId,
-        now: Timestamp,
+        facts: Facts<'_>,
+        inputs: &Inputs,
         has_room: fn() -> bool,
     ) -> Result<Runners, Rejection> {
-        let candidates = self.candidates(rows, account)?;
+        let candidates = self.candidates(facts.rows, facts.account)?;
         let mut runners = Runners { is_cut: candidates.len() > MAX_CANDIDATES, ..Runners::default() };
         for principal in candidates.iter().take(MAX_CANDIDATES) {
             if !has_room() {
                 return Ok(Runners { is_cut: true, ..runners });
             }
-            if self.stop(rows, account, principal, now)?.is_some() {
+            if self.stop(facts, principal, inputs)?.is_some() {
                 continue;
             }
             if runners.principals.len() == MAX_RUNNERS {
@@ -159,6 +155,7 @@ fn holders(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Timestamp;
     use crate::membership::Membership;
     use crate::rows::{joined, tables};
     use crate::subject::Subject;
@@ -222,10 +219,14 @@ mod tests {
     fn lists_are_bounded_and_say_so() {
         let mut rows = MemoryRows::default();
         crowd(&mut rows, "all", MAX_RUNNERS);
-        let found = steps(&["all"]).runners(&rows, account(), NOW, || true).unwrap();
+        let found = steps(&["all"])
+            .runners(Facts { rows: &rows, account: account(), now: NOW }, &Inputs::at(NOW), || true)
+            .unwrap();
         assert_eq!((found.principals.len(), found.is_cut), (MAX_RUNNERS, false));
         crowd(&mut rows, "all", MAX_RUNNERS + 1);
-        let found = steps(&["all"]).runners(&rows, account(), NOW, || true).unwrap();
+        let found = steps(&["all"])
+            .runners(Facts { rows: &rows, account: account(), now: NOW }, &Inputs::at(NOW), || true)
+            .unwrap();
         assert_eq!((found.principals.len(), found.is_cut), (MAX_RUNNERS, true));
     }
 
@@ -235,22 +236,30 @@ mod tests {
         crowd(&mut rows, "all", MAX_CANDIDATES + 2);
         crowd(&mut rows, "few", 3);
         for order in [["all", "few"], ["few", "all"]] {
-            let found = steps(&order).runners(&rows, account(), NOW, || true).unwrap();
+            let found = steps(&order)
+                .runners(Facts { rows: &rows, account: account(), now: NOW }, &Inputs::at(NOW), || true)
+                .unwrap();
             assert_eq!((found.principals.len(), found.is_cut), (3, false), "{order:?}");
         }
         // If too many principals can do every step, only some are checked, and the result is marked as incomplete.
         crowd(&mut rows, "most", MAX_CANDIDATES + 1);
-        let found = steps(&["all", "most"]).runners(&rows, account(), NOW, || true).unwrap();
+        let found = steps(&["all", "most"])
+            .runners(Facts { rows: &rows, account: account(), now: NOW }, &Inputs::at(NOW), || true)
+            .unwrap();
         assert!(found.is_cut);
         // The same applies if none of the checked principals can do all steps.
         for (count, is_cut) in [(MAX_CANDIDATES, false), (MAX_CANDIDATES + 1, true)] {
             let role = format!("others-{count}");
             crowd_of(&mut rows, &role, "v", count);
-            let found = steps(&["all", &role]).runners(&rows, account(), NOW, || true).unwrap();
+            let found = steps(&["all", &role])
+                .runners(Facts { rows: &rows, account: account(), now: NOW }, &Inputs::at(NOW), || true)
+                .unwrap();
             assert_eq!((found.principals.len(), found.is_cut), (0, is_cut));
         }
         // No principal can do a step if no role holds its permission.
-        let found = steps(&["all", "nothing"]).runners(&rows, account(), NOW, || true).unwrap();
+        let found = steps(&["all", "nothing"])
+            .runners(Facts { rows: &rows, account: account(), now: NOW }, &Inputs::at(NOW), || true)
+            .unwrap();
         assert_eq!(found, Runners::default());
     }
 }

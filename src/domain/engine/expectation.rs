@@ -53,6 +53,7 @@ pub enum Resource {
     AccessPolicy(PolicyName),
     Theme(crate::openid::theme::ThemeName),
     Hook(crate::hook::HookName),
+    Condition(crate::condition::ConditionName),
 }
 
 impl Expectation {
@@ -114,6 +115,7 @@ impl Resource {
             Self::Registered(target) => {
                 tables::REGISTERED.revision(rows, account, target.as_str().as_bytes())
             }
+            Self::Condition(name) => tables::CONDITION.revision(rows, account, name.as_str().as_bytes()),
             Self::Hook(name) => tables::HOOK.revision(rows, account, name.as_str().as_bytes()),
             Self::Theme(name) => tables::THEME.revision(rows, account, name.as_str().as_bytes()),
             Self::Network(name) => tables::NETWORK.revision(rows, account, name.as_str().as_bytes()),
@@ -147,6 +149,7 @@ impl std::fmt::Display for Resource {
             Self::Provider(id) => write!(f, "identity-provider/{id}"),
             Self::Provisioning(id) => write!(f, "provisioning/{id}"),
             Self::Registered(target) => write!(f, "resource/{target}"),
+            Self::Condition(name) => write!(f, "condition/{name}"),
             Self::Hook(name) => write!(f, "hook/{name}"),
             Self::Theme(name) => write!(f, "theme/{name}"),
             Self::Network(name) => write!(f, "network/{name}"),

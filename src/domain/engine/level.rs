@@ -279,6 +279,8 @@ pub const ORGANIZATIONS: u32 = 9;
 pub const THEMES: u32 = 9;
 /// Hooks, and the claims that they supply.
 pub const HOOKS: u32 = 9;
+/// Conditions on permissions.
+pub const CONDITIONS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {
@@ -391,6 +393,7 @@ impl Resource {
             Self::Network(_) | Self::AccessPolicy(_) => ACCESS_POLICIES,
             Self::Theme(_) => THEMES,
             Self::Hook(_) => HOOKS,
+            Self::Condition(_) => CONDITIONS,
         }
     }
 }

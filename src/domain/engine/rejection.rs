@@ -177,6 +177,8 @@ pub enum Rejection {
     OrganizationLockOut(String),
     #[error("{0} uses the theme")]
     ThemeInUse(String),
+    #[error("the condition `{0}` uses this network; remove it there first")]
+    NetworkInCondition(crate::condition::ConditionName),
 }
 
 /// The kinds of resources that can be missing.
@@ -220,6 +222,7 @@ pub enum Noun {
     Theme,
     File,
     Hook,
+    Condition,
 }
 
 impl std::fmt::Display for Noun {
@@ -263,6 +266,7 @@ impl std::fmt::Display for Noun {
             Self::Theme => "theme",
             Self::File => "file",
             Self::Hook => "hook",
+            Self::Condition => "condition",
         })
     }
 }
@@ -344,7 +348,7 @@ impl Rejection {
             Self::ResourceHasChildren => "resource_has_children",
             Self::TooManyAncestors => "too_many_ancestors",
             Self::DeniedByPolicy(_) => "denied_by_policy",
-            Self::NetworkInUse(_) => "network_in_use",
+            Self::NetworkInUse(_) | Self::NetworkInCondition(_) => "network_in_use",
             Self::ThemeInUse(_) => "theme_in_use",
             Self::AlreadyRequested => "already_requested",
             Self::AlreadyMember => "already_member",

@@ -127,6 +127,7 @@ impl Action {
             Self::Organization(command) => Some(command),
             Self::Theme(command) => Some(command),
             Self::Hook(command) => Some(command),
+            Self::Condition(command) => Some(command),
             // This list is closed: a new command goes into an enum that implements `Rule`.
             Self::InstallSecrets(_)
             | Self::CreateAccount(_)

@@ -387,7 +387,10 @@ fn write(context: &mut Context<'_>, mut entry: Observation) -> Result<(), Reject
     crate::access_policy::report::note(context, &record)?;
     match trail {
         Trail::Acts => by_organization::note(context, &record)?,
-        Trail::Checks => denials::note(context, &record)?,
+        Trail::Checks => {
+            denials::note(context, &record)?;
+            crate::condition::report::note(context, &record)?;
+        }
     }
     forget(context, trail, &mut head)?;
     tables::AUDIT_HEAD.put(context.rows, context.account, &trail.key(), &head)

@@ -379,7 +379,8 @@ pub(crate) fn select_giving_rights(
     if !others.is_empty() {
         let named = options::named_groups(rows, account)?;
         let exempt = access_policy::index::read_groups(rows, account)?;
-        let is_named = |one| Ok(named.contains(&one) || exempt.contains(one));
+        let is_tested = |one| crate::condition::index::Named::Group(one).exists(rows, account);
+        let is_named = |one| Ok(named.contains(&one) || exempt.contains(one) || is_tested(one));
         giving.extend(nested::select_within(rows, account, &others, is_named)?);
     }
     Ok(giving)
@@ -533,6 +534,7 @@ pub(crate) fn delete(context: &mut Context<'_>, id: GroupId) -> Result<Reply, Re
     configuration::forget(context, &Object::Group(id))?;
     options::forget_group(context, id)?;
     access_policy::references::forget_group(context, id)?;
+    crate::condition::references::forget_group(context, &group)?;
     crate::access_request::settings::forget_group(context, id)?;
     directory::groups::set_managed(context, id, None)?;
     purge::hide_if_large(context, &Range::GroupMembers(id))?;

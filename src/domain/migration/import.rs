@@ -15,6 +15,7 @@ mod baseline;
 mod changes;
 mod chosen_ids;
 mod clients;
+mod conditions;
 mod credentials;
 mod definitions;
 mod directory_users;
@@ -272,11 +273,11 @@ impl Rule for ImportCommand {
         let spec = |level, callers| Spec::new(level, callers).standalone("an import has commands of its own");
         match self {
             Self::Start { .. } | Self::Stop { .. } => spec(level::IMPORTS, Callers::SignedIn),
-            Self::Step { records, .. } if records.iter().any(Record::names_organization) => {
+            Self::Step { records, .. } if records.iter().any(Record::names_organization_or_condition) => {
                 spec(level::ORGANIZATIONS, Callers::System).unaudited()
             }
             Self::DetailedStep { records, .. }
-                if records.iter().any(|one| one.record.names_organization()) =>
+                if records.iter().any(|one| one.record.names_organization_or_condition()) =>
             {
                 spec(level::ORGANIZATIONS, Callers::System).unaudited()
             }

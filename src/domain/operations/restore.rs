@@ -22,6 +22,7 @@
 //! | used client assertions | as in the backup | as in the cluster |
 //! | signing keys, audit trails | as in the backup | as in the cluster |
 //! | networks, access policies and their reports | as in the backup | as in the cluster; see `access_policy/references.rs` |
+//! | conditions | as in the backup | as in the cluster; see `condition/references.rs` |
 //! | webhooks | as in the backup, but paused | as in the cluster |
 //! | provisioning, and its links | as in the backup, but paused | as in the cluster, but only removals are sent |
 //! | scheduled deletions of users | as in the backup | as in the cluster, unless the restore enables the user |
@@ -542,6 +543,7 @@ fn conclude(context: &mut Context<'_>, mode: &Mode, rights: &ChangedRights) -> R
     if context.level >= level::ACCESS_POLICIES {
         crate::access_policy::references::conclude_restore(context)?;
     }
+    crate::condition::references::conclude_restore(context)?;
     crate::access_request::guard::conclude_restore(context)?;
     crate::access_review::cancel_all(context.rows, context.account)?;
     crate::audit::retention::review(context)?;

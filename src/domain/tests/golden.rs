@@ -12,6 +12,7 @@ mod access_requests;
 mod access_reviews;
 mod alerts;
 mod commands;
+pub(super) mod conditions;
 mod configuration;
 mod console;
 mod credentials;
@@ -197,6 +198,7 @@ pub(super) fn all_actions() -> Vec<Action> {
         organizations::commands().into_iter().map(Action::Organization).collect(),
         themes::commands().into_iter().map(Action::Theme).collect(),
         hooks::commands().into_iter().map(Action::Hook).collect(),
+        conditions::commands().into_iter().map(Action::Condition).collect(),
     ];
     actions.concat()
 }

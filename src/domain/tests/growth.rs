@@ -23,7 +23,7 @@ use trial::Trial;
 pub(super) use trial::count_rows;
 
 /// The commands that are not counted here, by their names or the first words of them.
-const REASONS: [(&str, &[&str]); 16] = [
+const REASONS: [(&str, &[&str]); 17] = [
     (
         "It reads the rows of one organization or one member. `properties::organizations` counts them.",
         &["Organization"],
@@ -44,6 +44,7 @@ const REASONS: [(&str, &[&str]); 16] = [
     ),
     ("It reads and writes single rows.", &["Trail ConfirmRetention", "Directory AllowPosix"]),
     ("It reads at most 100 networks and 100 policies, and what one policy names.", &["AccessPolicy"]),
+    ("It reads what one condition names, and the index of at most 500.", &["Condition"]),
     ("It reads at most 20 hooks, and the clients that one names.", &["Hook"]),
     ("It reads at most 20 themes. A deletion also reads which theme each client has.", &["Theme"]),
     ("It reads the rows of one user who has never signed in.", &["Link SetFirstPasskey"]),

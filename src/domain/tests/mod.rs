@@ -6,3 +6,8 @@ mod growth;
 mod properties;
 mod provisioning;
 pub(crate) mod script;
+
+/// For an account without conditions.
+fn no_inputs() -> crate::decision::Inputs {
+    crate::decision::Inputs::at(crate::Timestamp(0))
+}

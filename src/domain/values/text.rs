@@ -103,6 +103,14 @@ text!(
     "a name has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
 );
 text!(
+    /// The name of a condition; case-sensitive.
+    ConditionName,
+    parse,
+    "name",
+    is_plain_name,
+    "the name of a condition has 1 to 64 of: letters, digits, and _ - ., and begins with a letter or digit"
+);
+text!(
     /// The name of a hook; case-sensitive.
     HookName,
     parse,
@@ -215,6 +223,11 @@ impl Permission {
             Some(head) => wanted.starts_with(head),
             None => self.0 == wanted,
         }
+    }
+
+    /// Whether one of the two covers the other.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.covers(&other.0) || other.covers(&self.0)
     }
 
     /// Every permission that covers `wanted`, itself first: the keys to look up in an index.

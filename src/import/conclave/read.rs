@@ -7,9 +7,9 @@ use crate::json::{self, Head, Json};
 use crate::output::Output;
 use crate::source::Source;
 use crate::{
-    AwaitedPassword, Binding, Carried, Client, EmailState, EndDates, Error, Grantee, Group, HashKey,
-    Identity, Item, Manages, Membership, NoPassword, Only, Organization, Role, Secret, User, count, date,
-    hash, text,
+    AwaitedPassword, Binding, Carried, Client, Condition, EmailState, EndDates, Error, Grantee, Group,
+    HashKey, Identity, Item, Manages, Membership, NoPassword, Only, Organization, Role, Secret, User, count,
+    date, hash, text,
 };
 
 const FIRST: &str = "conclave_export";
@@ -87,6 +87,10 @@ fn read_record(kind: &str, json: Json<'_>, version: u32, out: &mut Output<'_>) -
         "group" => {
             let record::Group { name, description, parents, roles, posix_number } = json.parse()?;
             Item::Group(Group { position, name, description, parents, roles, posix_number })
+        }
+        "condition" => {
+            let record::Condition { name, permissions, any, state } = json.parse()?;
+            Item::Condition(Condition { position, name, permissions, any, state })
         }
         "client" => {
             let record::Client { id, settings, service_roles, service_disabled } = json.parse()?;

@@ -11,6 +11,7 @@ pub(super) enum Record {
     ConclaveExport(Head),
     Role(Role),
     Group(Group),
+    Condition(Condition),
     Client(Client),
     HashKey(HashKey),
     User(Box<User>),
@@ -192,4 +193,12 @@ pub(super) struct Member {
     pub(super) administrator: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) expires_at: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Condition {
+    pub(super) name: String,
+    pub(super) permissions: Vec<String>,
+    pub(super) any: Vec<Vec<Map<String, Value>>>,
+    pub(super) state: String,
 }

@@ -6,7 +6,9 @@ use base64::engine::general_purpose::STANDARD;
 use super::record::{self, Keyword, Record};
 use super::{VERSION, VERSION_WITH_END_DATES};
 use crate::export::{Entry, ExportedUser, Layout, Settings, time, write_json};
-use crate::{AwaitedPassword, Binding, EmailState, Grantee, Group, Identity, Manages, Organization, Role};
+use crate::{
+    AwaitedPassword, Binding, Condition, EmailState, Grantee, Group, Identity, Manages, Organization, Role,
+};
 
 pub(crate) struct Lines {
     records: u64,
@@ -28,6 +30,10 @@ impl Layout for Lines {
             Entry::Group(group) => {
                 let Group { name, description, parents, roles, posix_number, .. } = group.clone();
                 Record::Group(record::Group { name, description, parents, roles, posix_number })
+            }
+            Entry::Condition(one) => {
+                let Condition { name, permissions, any, state, .. } = one.clone();
+                Record::Condition(record::Condition { name, permissions, any, state })
             }
             Entry::Client(client) => Record::Client(record::Client {
                 id: client.id.clone(),

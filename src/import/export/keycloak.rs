@@ -74,6 +74,7 @@ impl Layout for Realm {
             | Entry::HashKey(_)
             | Entry::Organization(_)
             | Entry::Membership(_)
+            | Entry::Condition(_)
             | Entry::Binding(_) => {}
         }
     }

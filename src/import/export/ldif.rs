@@ -156,6 +156,7 @@ impl Layout for Directory {
             | Entry::HashKey(_)
             | Entry::Organization(_)
             | Entry::Membership(_)
+            | Entry::Condition(_)
             | Entry::Binding(_) => {}
         }
     }

@@ -193,6 +193,7 @@ fn import(format: ExportFormat, file: &[u8]) -> Result<Account, String> {
             | Item::Organization(_)
             | Item::Membership(_)
             | Item::Binding(_)
+            | Item::Condition(_)
             | Item::Client(_)
             | Item::HashKey(_) => {
                 return Err(format!("{item:?}"));

@@ -115,6 +115,7 @@ pub(super) fn write_with(settings: &Settings, items: &[Item]) -> Vec<u8> {
             Item::Role(role) => Entry::Role(role),
             Item::Organization(organization) => Entry::Organization(organization),
             Item::Membership(membership) => Entry::Membership(membership),
+            Item::Condition(condition) => Entry::Condition(condition),
             Item::Binding(binding) => Entry::Binding(binding),
             Item::Client(client) => Entry::Client(client),
             Item::HashKey(key) => Entry::HashKey(key),

@@ -33,6 +33,7 @@ fn read_files(files: &[(&str, &Value)], only: Option<Only>) -> Result<Read, Stri
             Item::Organization(_)
             | Item::Membership(_)
             | Item::Binding(_)
+            | Item::Condition(_)
             | Item::HashKey(_)
             | Item::Skipped(_) => panic!("{item:?}"),
         }

@@ -57,6 +57,7 @@ impl Read {
             | Item::Organization(_)
             | Item::Membership(_)
             | Item::Binding(_)
+            | Item::Condition(_)
             | Item::Client(_)
             | Item::Skipped(_) => None,
         };

@@ -19,7 +19,7 @@ fn without(body: &Value, pointer: &str) -> Value {
 }
 
 #[tokio::test]
-async fn an_evaluation_depends_on_identifiers_only() {
+async fn without_conditions_an_evaluation_depends_on_identifiers_only() {
     let pdp = Pdp::with_records().await;
     for (subject, action, expected) in
         [("alice", "read", true), ("alice", "write", true), ("bob", "read", true), ("bob", "write", false)]

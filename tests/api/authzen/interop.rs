@@ -1,6 +1,6 @@
 //! The rules of the working group's Todo, gateway and search scenarios, as roles and parents, with data of our own.
 //!
-//! No rule can read an owner or a department from the request, so owners have bindings, and departments are parents.
+//! Owners have bindings, and departments are parents. The suite `authzen` has the same scenarios with conditions.
 
 use serde_json::json;
 

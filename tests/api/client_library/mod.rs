@@ -6,6 +6,7 @@ mod alerts;
 mod app_passwords;
 mod application_options;
 mod bindings;
+mod conditions;
 mod configuration;
 mod delegation;
 mod denials;

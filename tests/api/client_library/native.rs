@@ -64,6 +64,7 @@ async fn every_operation_has_a_method_that_works() {
     super::denials::call_all(&root.account()).await;
     super::access_policies::call_all(&root.account()).await;
     super::hooks::call_all(&root.account()).await;
+    super::conditions::call_all(&root.account()).await;
     super::themes::call_all(&root.account()).await;
     super::themes::complete_a_request(&client).await;
     super::providers::manage(&root.account()).await;

@@ -26,6 +26,7 @@ const SECTIONS: &[(&str, &[&str], &[&str])] = &[
     ("networks", &["networks/{network}"], &["name"]),
     ("access_policies", &["access-policies/{policy}"], &["name"]),
     ("sms", &["sms"], &[]),
+    ("conditions", &["conditions/{condition}"], &["name"]),
     ("hooks", &["hooks/{hook}"], &[]),
     ("themes", &["themes/{theme}", "themes/{theme}/files/{file}"], &["content"]),
     ("password_source", &["password-source"], &[]),

@@ -63,7 +63,9 @@ async fn everything_is_applied_at_one_revision_and_exported_as_it_was() {
 
 /// Drops about half of the optional fields.
 fn thinned(runner: &mut TestRunner) -> Value {
-    const REQUIRED: [&str; 30] = [
+    const REQUIRED: [&str; 32] = [
+        "permissions",
+        "any",
         "point",
         "files",
         "organizations",

@@ -152,6 +152,10 @@ pub(super) struct ReviewItemView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     independence: Option<&'static str>,
+    /// Only if the grant now gives a permission that holds under a condition.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    conditional: Option<bool>,
     /// Only for a grant that the review found when it closed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -293,6 +297,7 @@ impl ReviewItemView {
             grantor,
             decider,
             can_decide,
+            is_conditional,
             is_self_decided,
             is_added_at_close,
             at_close,
@@ -302,6 +307,7 @@ impl ReviewItemView {
         Self {
             id: id.to_string(),
             state: item.state.name(),
+            conditional: is_conditional.then_some(true),
             can_decide,
             holder: PartyView::from(holder),
             status: if item.is_active { "active" } else { "disabled" },

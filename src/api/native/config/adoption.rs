@@ -23,6 +23,7 @@ pub(super) fn check_named_groups(
 ) -> Result<(), Problem> {
     let giver = match right {
         GroupRight::Nesting(id) | GroupRight::Activation(id) => Object::Group(*id),
+        GroupRight::Condition(name) => Object::Condition(name.clone()),
         GroupRight::Exemption(name) => Object::AccessPolicy(name.clone()),
     };
     let mut checked = right.list_groups(scope.rows, scope.account)?;

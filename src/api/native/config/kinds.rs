@@ -2,6 +2,7 @@
 
 mod access_policies;
 mod clients;
+mod conditions;
 mod directories;
 mod email_templates;
 mod grants;
@@ -22,7 +23,7 @@ mod webhooks;
 use super::kind::Kind;
 
 /// Each kind follows those that it refers to.
-pub(super) const KINDS: [&dyn Kind; 17] = [
+pub(super) const KINDS: [&dyn Kind; 18] = [
     &roles::Roles,
     &groups::Groups,
     &service_accounts::ServiceAccounts,
@@ -40,4 +41,5 @@ pub(super) const KINDS: [&dyn Kind; 17] = [
     &settings::Settings,
     &networks::Networks,
     &access_policies::AccessPolicies,
+    &conditions::Conditions,
 ];

@@ -112,6 +112,10 @@ struct HoldingView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     expires_at: Option<Rfc3339>,
+    /// Only for a role with a permission that holds under a condition.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    conditional: Option<bool>,
     /// Each way in which the user has it.
     paths: Vec<PathView>,
     /// Only if each listed path requires that the user activates a group first.
@@ -263,7 +267,7 @@ impl From<Profile> for ProfileView {
 
 impl From<Holding> for HoldingView {
     fn from(holding: Holding) -> Self {
-        let Holding { item, paths, application, on, expires_at, .. } = holding;
+        let Holding { item, paths, application, on, expires_at, is_conditional, .. } = holding;
         Self {
             id: item.id,
             name: item.name.unwrap_or_default(),
@@ -271,6 +275,7 @@ impl From<Holding> for HoldingView {
             protocols: application.map(|details| details.protocols.into_iter().map(name_protocol).collect()),
             on: on.map(|on| on.as_str().to_owned()),
             expires_at: expires_at.map(Rfc3339::from),
+            conditional: is_conditional.then_some(true),
             eligible: Path::are_all_eligible(&paths).then_some(true),
             paths: convert(paths),
         }

@@ -17,11 +17,11 @@ use crate::app::scans::Scans;
 use crate::app::{App, Caller, Failure};
 use crate::domain::access_review::{
     self, AccessReview, ItemCounts, ItemNotes, ItemState, REMOVING_PERMISSIONS, ReviewId, ReviewItem,
-    ReviewItemId, ReviewSection, ReviewSubject, Reviewer,
+    ReviewItemId, ReviewSection, ReviewSubject, Reviewed, Reviewer,
 };
 use crate::domain::authority::{self, permission};
 use crate::domain::user::deleted_logins;
-use crate::domain::{Noun, Principal, Rejection, Timestamp};
+use crate::domain::{Noun, Principal, Rejection, Timestamp, condition};
 
 /// It reads only the newest rows: the rights of a reviewer and the items must be those of one revision.
 #[derive(Clone, Debug)]
@@ -51,6 +51,7 @@ pub struct ItemFilter {
 }
 
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct ShownItem {
     pub id: ReviewItemId,
     pub item: ReviewItem,
@@ -60,6 +61,8 @@ pub struct ShownItem {
     pub decider: Option<NamedPrincipal>,
     /// Whether the caller can decide it now.
     pub can_decide: bool,
+    /// Whether the grant now gives a permission that an enforced condition restricts.
+    pub is_conditional: bool,
     pub is_self_decided: bool,
     pub is_added_at_close: bool,
     /// Only for an auditor, because it is also about grants that other people review.
@@ -245,15 +248,21 @@ impl ReviewReader {
     ) -> Result<Vec<ShownItem>, Rejection> {
         let (rows, account) = (&self.rows, self.caller.account());
         let name = |principal: Option<Principal>| principal.map(|one| self.name_principal(one)).transpose();
-        let mut sections: BTreeMap<u32, Arc<ReviewSection>> = BTreeMap::new();
+        let mut sections: BTreeMap<u32, (Arc<ReviewSection>, bool)> = BTreeMap::new();
 
         let mut shown = Vec::new();
         for id in ids {
             let Some(item) = access_review::find_item(rows, account, review.id, id)? else { continue };
-            let section: &Arc<ReviewSection> = match sections.entry(id.section) {
+            let (section, is_conditional) = match sections.entry(id.section) {
                 Entry::Occupied(known) => known.into_mut(),
                 Entry::Vacant(place) => {
-                    place.insert(Arc::new(access_review::read_section(rows, account, review.id, id.section)?))
+                    let section = access_review::read_section(rows, account, review.id, id.section)?;
+                    let is_conditional = match &section.reviewed {
+                        Reviewed::Group(group) => condition::restricts_group(rows, account, *group)?,
+                        Reviewed::Role(role) => condition::restricts_role(rows, account, role)?,
+                        Reviewed::Application(_) | Reviewed::Operator | Reviewed::Everyone(_) => false,
+                    };
+                    place.insert((Arc::new(section), is_conditional))
                 }
             };
 
@@ -267,6 +276,7 @@ impl ReviewReader {
                     grantor: name(item.granted_by.as_ref().and_then(|by| by.principal))?,
                     decider: name(item.verdict.as_ref().and_then(|verdict| verdict.by))?,
                     can_decide: is_mine && item.state == ItemState::Open && review.is_open(self.now),
+                    is_conditional: *is_conditional,
                     is_self_decided: notes.is_self_decided,
                     is_added_at_close: notes.is_added_at_close,
                     at_close: AccessAtClose::of(review, &notes).filter(|_| self.is_auditor),

@@ -2,6 +2,7 @@
 
 use conclave_cluster::state::View;
 
+use super::ConditionNarrator;
 use crate::app::permit::{Check, Permit};
 use crate::app::{App, Caller, Failure};
 use crate::domain::authority::permission::{READ_GROUPS, READ_SERVICES, READ_USERS, is_administrative};
@@ -15,9 +16,9 @@ use crate::domain::{GroupId, Principal, Rejection, group, service, user};
 #[derive(Clone, Debug)]
 pub struct Explained {
     pub explanation: Explanation,
-    /// One sentence about the decision. It names no role and no group.
+    /// One sentence about the decision. It names no role, group or condition.
     pub summary: String,
-    /// One sentence about the first binding that grants the permission, or about what comes closest. It names roles and groups.
+    /// One sentence about the first binding that grants the permission, about what comes closest, or about the failed condition.
     pub detail: Option<String>,
 }
 
@@ -49,19 +50,34 @@ impl App {
     ) -> Result<Explained, Failure> {
         self.check_end_date(current, permit.account(), question.principal)?;
 
+        let conditions = ConditionNarrator::new(caller, current);
+        if let Some(draft) = &question.inputs.draft {
+            conditions.authorize_draft(draft)?;
+            draft.check(current, permit.account())?;
+        }
+
         let principal = *question.principal;
+        let inputs = question.inputs.clone();
         let permission = question.permission.clone();
         let resource = question.resource.cloned();
         let scan = self.scan_facts((permit, current), move |facts| {
-            let asked =
-                Question { principal: &principal, permission: &permission, resource: resource.as_ref() };
+            let asked = Question {
+                principal: &principal,
+                permission: &permission,
+                resource: resource.as_ref(),
+                inputs: &inputs,
+            };
             decision::explain(facts, asked)
         });
         let explanation = scan.await?;
 
         let narrator = Narrator { caller, current, permit };
         let summary = narrator.summarize(question, explanation.decision)?;
-        let detail = narrator.describe_cause(question, &explanation)?;
+        let detail = if explanation.decision == Decision::ConditionFailed {
+            conditions.describe_denial(&explanation.conditions)?
+        } else {
+            narrator.describe_cause(question, &explanation)?
+        };
         Ok(Explained { explanation, summary, detail })
     }
 }
@@ -76,6 +92,15 @@ impl Narrator<'_> {
             Decision::Granted => format!("“{name}” has {permission}{place}."),
             Decision::NoRole => format!("“{name}” has no role that grants {permission}{place}."),
             Decision::Inactive => format!("“{name}” is disabled."),
+            Decision::ConditionFailed => format!("“{name}” has {permission}{place} only under a condition."),
+            Decision::WrongOrganization => {
+                "The token is not for the organization of this resource. A token of an organization reaches only the \
+                 resources below it, and any other token reaches none of those."
+                    .to_owned()
+            }
+            Decision::InsufficientScope => {
+                format!("The token lacks a scope: {permission}, or one that the request demands.")
+            }
             Decision::TooManyAncestors => format!(
                 "“{name}” has no role that grants {permission}{place}, which has more than {MAX_ANCESTORS} ancestors and so inherits no roles."
             ),

@@ -6,6 +6,7 @@ use crate::app::permit::{Check, Permit};
 use crate::app::read_budget::has_room;
 use crate::app::{App, Failure};
 use crate::domain::binding::Target;
+use crate::domain::decision::Inputs;
 use crate::domain::decision::search::{self, Found, Paging, SubjectKind};
 use crate::domain::{Permission, Principal};
 
@@ -16,6 +17,7 @@ impl App {
         (permit, current): (&Permit<Check>, &View),
         kind: SubjectKind,
         (permission, resource): (Permission, Option<Target>),
+        inputs: Inputs,
         paging: Paging,
     ) -> Result<Found<Principal>, Failure> {
         let found = self
@@ -24,6 +26,7 @@ impl App {
                     facts,
                     kind,
                     (&permission, resource.as_ref()),
+                    &inputs,
                     &Paging { has_room, ..paging },
                 )
             })
@@ -41,11 +44,18 @@ impl App {
         (permit, current): (&Permit<Check>, &View),
         (principal, permission): (Principal, Permission),
         kind: String,
+        inputs: Inputs,
         paging: Paging,
     ) -> Result<Found<Target>, Failure> {
         self.check_end_date(current, permit.account(), &principal)?;
         self.scan_facts((permit, current), move |facts| {
-            search::resources(facts, (&principal, &permission), &kind, &Paging { has_room, ..paging })
+            search::resources(
+                facts,
+                (&principal, &permission),
+                &kind,
+                &inputs,
+                &Paging { has_room, ..paging },
+            )
         })
         .await
     }
@@ -56,11 +66,18 @@ impl App {
         (permit, current): (&Permit<Check>, &View),
         principal: Principal,
         (kind, resource): (String, Option<Target>),
+        inputs: Inputs,
         paging: Paging,
     ) -> Result<Found<Permission>, Failure> {
         self.check_end_date(current, permit.account(), &principal)?;
         self.scan_facts((permit, current), move |facts| {
-            search::actions(facts, &principal, (&kind, resource.as_ref()), &Paging { has_room, ..paging })
+            search::actions(
+                facts,
+                &principal,
+                (&kind, resource.as_ref()),
+                &inputs,
+                &Paging { has_room, ..paging },
+            )
         })
         .await
     }

@@ -1,7 +1,10 @@
 //! Everything that one user has.
 
+use std::collections::BTreeSet;
+
 use super::{AccessReader, Item, Path, Profile};
 use crate::domain::binding::Target;
+use crate::domain::condition;
 use crate::domain::effective::{self, Entitlement, PathGoal, Protocol};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::{Noun, Rejection, Timestamp, UserId};
@@ -32,6 +35,8 @@ pub struct Holding {
     pub on: Option<Target>,
     /// The date to show.
     pub expires_at: Option<Timestamp>,
+    /// Whether it is a role with a permission that an enforced condition restricts.
+    pub is_conditional: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -86,14 +91,27 @@ impl AccessReader {
 
     /// Leaves out those that the caller may not read.
     pub(super) fn name_roles(&self, all: Vec<effective::RoleAccess>) -> Result<Vec<Holding>, Rejection> {
+        let mut conditional = BTreeSet::new();
+        for name in all.iter().map(|held| &held.role).collect::<BTreeSet<_>>() {
+            if condition::restricts_role(self.rows(), self.account(), name)? {
+                conditional.insert(name.clone());
+            }
+        }
+
         let mut roles = Vec::new();
         for held in all {
             let goal = held.goal();
+            let is_conditional = conditional.contains(&held.role);
             let entitlement = Entitlement::Role(held.role);
             if self.visibility.may_read(&entitlement) {
                 let on = Some(held.on).filter(|on| !on.is_all());
                 let expires_at = held.expires_at.map(|end| self.ahead.date(end));
-                roles.push(Holding { on, expires_at, ..self.name_holding(&entitlement, goal, held.paths)? });
+                roles.push(Holding {
+                    on,
+                    expires_at,
+                    is_conditional,
+                    ..self.name_holding(&entitlement, goal, held.paths)?
+                });
             }
         }
         Ok(roles)
@@ -106,6 +124,14 @@ impl AccessReader {
         paths: Vec<effective::Path>,
     ) -> Result<Holding, Rejection> {
         let (item, paths) = (self.name_item(entitlement)?, self.name_paths(paths)?);
-        Ok(Holding { item, goal, paths, application: None, on: None, expires_at: None })
+        Ok(Holding {
+            item,
+            goal,
+            paths,
+            application: None,
+            on: None,
+            expires_at: None,
+            is_conditional: false,
+        })
     }
 }

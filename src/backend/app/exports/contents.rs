@@ -91,6 +91,9 @@ impl Contents<'_> {
         let mut groups: Vec<&Group> = self.groups.values().collect();
         groups.sort_by(|one, other| one.name.as_str().cmp(other.name.as_str()));
         groups.iter().try_for_each(|group| self.write_group(group, &mut out))?;
+        if self.format == ExportFormat::Conclave {
+            self.write_conditions(&mut out)?;
+        }
         if self.format.has_clients() {
             self.write_clients(&mut out)?;
         }

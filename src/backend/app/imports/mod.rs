@@ -6,6 +6,7 @@
 
 mod admission;
 mod batches;
+mod conditions;
 mod definitions;
 mod directory_users;
 mod end_dates;

@@ -26,6 +26,7 @@ pub(super) struct Screen<'s> {
     /// Users, and the lines of the report.
     pub(super) users: Batches,
     pub(super) bindings: Batches,
+    pub(super) conditions: Batches,
     pub(super) organizations: Organizations,
     pub(super) supplements: Supplements,
     pub(super) counts: Counts,
@@ -90,6 +91,7 @@ impl<'s> Screen<'s> {
             definitions: Definitions::default(),
             users: Batches::default(),
             bindings: Batches::default(),
+            conditions: Batches::default(),
             organizations: Organizations::default(),
             supplements: Supplements::default(),
             counts: Counts::default(),
@@ -116,6 +118,7 @@ impl<'s> Screen<'s> {
                 | Item::Skipped(_)
                 | Item::Group(_)
                 | Item::Binding(_)
+                | Item::Condition(_)
                 | Item::HashKey(_)
                 | Item::Organization(_)
                 | Item::Membership(_),
@@ -126,6 +129,7 @@ impl<'s> Screen<'s> {
             (Item::Group(group), _) => self.take_group_with_supplements(&group)?,
             (Item::Role(role), _) => self.take_role(&role),
             (Item::Binding(binding), _) => self.take_binding(&binding),
+            (Item::Condition(condition), _) => self.take_condition(condition)?,
             (Item::Organization(organization), _) => self.take_organization(&organization)?,
             (Item::Membership(membership), _) => self.take_membership(&membership),
             (Item::HashKey(key), _) => {
@@ -158,6 +162,7 @@ impl<'s> Screen<'s> {
         let mut definitions = self.keys;
         definitions.append(self.supplements.into_batches());
         definitions.append(self.definitions.into_batches()?);
+        definitions.append(self.conditions);
         definitions.append(self.organizations.definitions);
         self.users.append(self.organizations.members);
         self.users.append(self.bindings);

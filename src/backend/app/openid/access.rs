@@ -18,6 +18,7 @@ use super::refresh_token::session_of_refresh;
 use super::requested_claims::release;
 use super::token::{AccessClaims, still_granted};
 use super::{api_scope, claims};
+use crate::app::caller::BadToken;
 use crate::app::terms::scopes_of;
 use crate::app::{App, Failure, Request};
 use crate::auth::cache::TokenHash;
@@ -67,28 +68,41 @@ impl App {
         account: AccountId,
         token: &str,
     ) -> Result<Option<GoodToken>, Failure> {
-        let Some(issuer) = self.openid_issuer(view, account)? else { return Ok(None) };
+        Ok(self.judge_openid_access(view, account, token)?.ok())
+    }
+
+    /// The same, with the reason.
+    pub(super) fn judge_openid_access(
+        &self,
+        view: &View,
+        account: AccountId,
+        token: &str,
+    ) -> Result<Result<GoodToken, BadToken>, Failure> {
+        let Some(issuer) = self.openid_issuer(view, account)? else { return Ok(Err(BadToken::NotOurs)) };
         let now = self.now(view);
-        let signed = self.signed_claims(&*self.openid_keys(view, account)?, token, now);
-        let Some(claims) = signed.filter(|claims| claims.left_at(now) > 0) else {
-            return Ok(None);
+        let Some(claims) = self.signed_claims(&*self.openid_keys(view, account)?, token, now) else {
+            return Ok(Err(BadToken::NotOurs));
         };
-        if claims.iss != issuer && !is_realm_issuer(view, account, &claims.iss)? {
-            return Ok(None);
+        if claims.left_at(now) == 0 {
+            return Ok(Err(BadToken::Expired));
         }
+        if claims.iss != issuer && !is_realm_issuer(view, account, &claims.iss)? {
+            return Ok(Err(BadToken::NotOurs));
+        }
+
         // Only the full client id shows at which host a client describes itself, and so whether the account still allows it.
         let is_described = claims.client_id.starts_with("https://");
         if is_described && self.find_client(view, account, &claims.client_id)?.is_none() {
-            return Ok(None);
+            return Ok(Err(BadToken::Ended));
         }
         let live = match session::live(view, account, claims.sid, now) {
             Ok(live) if live.session.grant.profile == TokenProfile::OpenId => live,
-            Ok(_) | Err(Rejection::Unauthenticated) => return Ok(None),
+            Ok(_) | Err(Rejection::Unauthenticated) => return Ok(Err(BadToken::Ended)),
             Err(rejection) => return Err(rejection.into()),
         };
         let own = client_session::find(view, account, claims.sid)?;
         let is_void = own.is_none_or(|own| claims.made_at() <= own.void_until);
-        Ok((!is_void).then_some(GoodToken { claims, live }))
+        Ok(if is_void { Err(BadToken::Ended) } else { Ok(GoodToken { claims, live }) })
     }
 
     /// The claims of an access token that one of these keys has signed. Each signature is checked once.

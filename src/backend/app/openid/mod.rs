@@ -44,6 +44,7 @@ mod requested_claims;
 mod seen;
 mod sign_up;
 pub mod token;
+pub mod token_subject;
 mod weak_secret;
 pub mod workload;
 

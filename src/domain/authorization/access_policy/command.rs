@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{AccessPolicy, Network, NetworkName, PolicyName, network};
 use crate::authority::{Me, permission, system_only};
+use crate::condition::index::Named;
 use crate::rule::{Audited, Callers, Effect, Rule, Spec};
 use crate::{Context, Rejection, Reply, Resource, level};
 
@@ -35,6 +36,10 @@ impl Rule for AccessPolicyCommand {
 
         let is_about_administration = match self {
             Self::SetNetwork(Network { name, .. }) | Self::DeleteNetwork(name) => {
+                // Its ranges are a part of the conditions that name it.
+                if Named::Network(name).exists(me.rows(), me.account()) {
+                    me.need(permission::WRITE_ROLES)?;
+                }
                 network::list_policies(me.rows(), me.account(), name)?
                     .iter()
                     .any(|policy| policy.administration)

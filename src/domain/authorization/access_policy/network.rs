@@ -123,6 +123,12 @@ pub(super) fn delete(context: &mut Context<'_>, name: &NetworkName) -> Result<Re
         return Err(Rejection::NetworkInUse(policy.name));
     }
 
+    if let Some(condition) =
+        crate::condition::list_naming_network(context.rows, context.account, name)?.pop_first()
+    {
+        return Err(Rejection::NetworkInCondition(condition));
+    }
+
     configuration::forget(context, &Object::Network(name.clone()))?;
     tables::NETWORK.delete(context.rows, context.account, name.as_str().as_bytes());
     Ok(Reply::Done)

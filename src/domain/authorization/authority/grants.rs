@@ -372,6 +372,14 @@ impl Me<'_> {
             let needed = "managing all roles and groups, for a user with an attribute that an application reads (`strict_delegation`)";
             return Err(Rejection::Forbidden(needed.to_owned()));
         }
+        if !attributes.is_empty()
+            && crate::condition::index::list_attributes(rows, account)?
+                .iter()
+                .any(|key| attributes.member(key).is_some())
+        {
+            let needed = "managing all roles and groups, for a user with an attribute that a condition reads (`strict_delegation`)";
+            return Err(Rejection::Forbidden(needed.to_owned()));
+        }
         Ok(())
     }
 

@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 use super::search::SubjectKind;
-use super::{Decision, Facts, Question, Reach, decide};
+use super::{Case, Facts, Inputs, Question, Reach};
 use crate::binding::{self, BindingKey, Filter, Grantee, Target};
 use crate::group::{self, nested};
 use crate::resource::nesting::Nesting;
@@ -130,10 +130,12 @@ pub(super) fn of_resources(
     kind: &str,
     budget: usize,
 ) -> Result<Option<ResourceIds>, Rejection> {
-    match decide(facts, Question { principal, permission, resource: None })? {
-        Decision::Root | Decision::Granted => return Ok(None),
-        Decision::Inactive => return Ok(Some(ResourceIds { heads: BTreeSet::new() })),
-        Decision::NoRole | Decision::TooManyAncestors => {}
+    // Conditions and tokens only restrict, so the roles alone lead to all candidates.
+    let inputs = &Inputs::at(facts.now);
+    match Case::open(facts, Question { principal, permission, resource: None, inputs })? {
+        None => return Ok(Some(ResourceIds { heads: BTreeSet::new() })),
+        Some(case) if case.decide_by_roles()?.is_allowed() => return Ok(None),
+        Some(_) => {}
     }
 
     let mut budget = Budget { facts, left: budget };

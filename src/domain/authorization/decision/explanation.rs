@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Decision, Facts, Question, Reach, decide};
+use super::{Case, Decision, Facts, Question, Reach};
 use crate::binding::{self, Filter, Grantee, Target};
+use crate::condition::ConditionResult;
 use crate::effective::{self, Grant};
 use crate::group::nested;
 use crate::{Principal, Rejection, RoleName, role};
@@ -22,8 +23,10 @@ pub struct Explanation {
     pub allowed_by: Vec<Grant>,
     /// Whether more bindings grant the permission than are listed.
     pub is_truncated: bool,
-    /// If an active principal is denied: what comes close, the closest first.
+    /// If no role grants the permission: what comes close, the closest first.
     pub closest: Vec<NearMiss>,
+    /// The conditions of the permission, whatever the roles of an active principal say.
+    pub conditions: Vec<ConditionResult>,
 }
 
 /// Something that has the permission, but does not grant it.
@@ -58,19 +61,32 @@ impl NearMiss {
     }
 }
 
-/// Decides like [`decide`], and gives the reasons.
+/// Decides like [`super::decide`], and gives the reasons.
 pub fn explain(facts: Facts<'_>, question: Question<'_>) -> Result<Explanation, Rejection> {
-    let decision = decide(facts, question)?;
-    let mut explanation =
-        Explanation { decision, allowed_by: Vec::new(), is_truncated: false, closest: Vec::new() };
-    if matches!(decision, Decision::Root | Decision::Inactive) {
+    let mut explanation = Explanation {
+        decision: Decision::Inactive,
+        allowed_by: Vec::new(),
+        is_truncated: false,
+        closest: Vec::new(),
+        conditions: Vec::new(),
+    };
+    let Some(case) = Case::open(facts, question)? else { return Ok(explanation) };
+
+    let decision = case.judge()?.decision;
+    explanation.decision = decision;
+    explanation.conditions = case.explain_conditions()?;
+    if !matches!(decision, Decision::Granted | Decision::NoRole | Decision::TooManyAncestors) {
         return Ok(explanation);
     }
 
-    let reach = Reach::of(facts, question.resource)?;
+    let reach = &case.reach;
     let roles = role::which_hold(facts.rows, facts.account, question.permission.as_str())?;
-    let mut reaching = list_reaching(facts, question.principal, &reach)?;
+    let mut reaching = list_reaching(facts, question.principal, reach)?;
     reaching.retain(|grant| roles.contains(&grant.binding.key.role));
+    if question.inputs.confinement().is_some() {
+        let counted = case.select_counted(&reach.targets)?;
+        reaching.retain(|grant| counted.contains(&grant.binding.key.on));
+    }
 
     if decision.is_allowed() {
         reaching.retain(|grant| reach.applies(&grant.binding, question.permission, facts.now));
@@ -78,7 +94,7 @@ pub fn explain(facts: Facts<'_>, question: Question<'_>) -> Result<Explanation, 
         reaching.truncate(MAX_REASONS);
         explanation.allowed_by = reaching;
     } else {
-        explanation.closest = list_near_misses(facts, question, (&reach, reaching), roles)?;
+        explanation.closest = list_near_misses(facts, question, (reach, reaching), roles)?;
     }
     Ok(explanation)
 }

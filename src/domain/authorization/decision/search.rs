@@ -11,7 +11,7 @@ use std::ops::Bound;
 
 use uuid::Uuid;
 
-use super::{Facts, Question, candidates, decide};
+use super::{Facts, Inputs, Question, candidates, decide};
 use crate::binding::Target;
 use crate::rows::tables;
 use crate::{Permission, Principal, Rejection, ServiceId, UserId, resource};
@@ -76,6 +76,7 @@ pub fn subjects(
     facts: Facts<'_>,
     kind: SubjectKind,
     (permission, resource): (&Permission, Option<&Target>),
+    inputs: &Inputs,
     paging: &Paging,
 ) -> Result<Found<Principal>, Rejection> {
     let few = candidates::of_subjects(facts, kind, (permission, resource), paging.budget)?;
@@ -92,7 +93,7 @@ pub fn subjects(
 
     fill_page(paging, find_next, |id| {
         let principal = kind.with_id(parse_id(id)?);
-        let decision = decide(facts, Question { principal: &principal, permission, resource })?;
+        let decision = decide(facts, Question { principal: &principal, permission, resource, inputs })?;
         Ok(decision.is_allowed().then_some(principal))
     })
 }
@@ -103,6 +104,7 @@ pub fn resources(
     facts: Facts<'_>,
     (principal, permission): (&Principal, &Permission),
     kind: &str,
+    inputs: &Inputs,
     paging: &Paging,
 ) -> Result<Found<Target>, Rejection> {
     let mut few = candidates::of_resources(facts, (principal, permission), kind, paging.budget)?;
@@ -113,7 +115,7 @@ pub fn resources(
 
     fill_page(paging, find_next, |id| {
         let resource = Target::resource(kind, id)?;
-        let question = Question { principal, permission, resource: Some(&resource) };
+        let question = Question { principal, permission, resource: Some(&resource), inputs };
         let is_allowed = resource.is_single() && decide(facts, question)?.is_allowed();
         Ok(is_allowed.then_some(resource))
     })
@@ -124,6 +126,7 @@ pub fn actions(
     facts: Facts<'_>,
     principal: &Principal,
     (kind, resource): (&str, Option<&Target>),
+    inputs: &Inputs,
     paging: &Paging,
 ) -> Result<Found<Permission>, Rejection> {
     let prefix = format!("{kind}:");
@@ -142,7 +145,7 @@ pub fn actions(
             return Ok(None);
         }
         let permission = Permission::parse(&format!("{prefix}{action}"))?;
-        let decision = decide(facts, Question { principal, permission: &permission, resource })?;
+        let decision = decide(facts, Question { principal, permission: &permission, resource, inputs })?;
         Ok(decision.is_allowed().then_some(permission))
     })
 }

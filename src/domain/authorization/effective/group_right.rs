@@ -1,4 +1,4 @@
-//! What a group gets because another group or an access policy names it. A right that can be activated is a right, and so is an
+//! What a group gets because another group, an access policy or a condition names it. A right that can be activated is a right, and so is an
 //! exemption. Previews, plans, adoption and restore reports all ask here, so none has a list of its own.
 
 use std::collections::BTreeSet;
@@ -8,6 +8,7 @@ use uuid::Uuid;
 
 use crate::access_policy::{self, PolicyName};
 use crate::access_request::settings;
+use crate::condition::{self, ConditionName};
 use crate::group::{self, nested};
 use crate::rows::overlay::Changes;
 use crate::rows::{TableTag, prefix_of_table, tables};
@@ -21,6 +22,8 @@ pub enum GroupRight {
     Activation(GroupId),
     /// To be exempt from this policy, also if it only reports.
     Exemption(PolicyName),
+    /// To pass a test of this condition, also if it only reports.
+    Condition(ConditionName),
 }
 
 /// A group that gains or loses a right.
@@ -35,11 +38,14 @@ pub(crate) struct RightChange {
 type ParseKey = fn(&[u8]) -> Option<GroupRight>;
 
 /// The tables that give these rights.
-const TABLES: [(TableTag, ParseKey); 3] = [
+const TABLES: [(TableTag, ParseKey); 4] = [
     (tables::GROUP_CHILD.tag(), |key| parse_group(key).map(GroupRight::Nesting)),
     (tables::GROUP_REQUESTS.tag(), |key| parse_group(key).map(GroupRight::Activation)),
     (tables::ACCESS_POLICY.tag(), |key| {
         PolicyName::parse(std::str::from_utf8(key).ok()?).ok().map(GroupRight::Exemption)
+    }),
+    (tables::CONDITION.tag(), |key| {
+        ConditionName::parse(std::str::from_utf8(key).ok()?).ok().map(GroupRight::Condition)
     }),
 ];
 
@@ -49,6 +55,9 @@ impl GroupRight {
         match self {
             Self::Nesting(outer) => Ok(nested::children_of(rows, account, *outer)?.into_iter().collect()),
             Self::Activation(target) => settings::list_activating(rows, account, *target),
+            Self::Condition(name) => {
+                Ok(condition::find(rows, account, name)?.map_or_default(|row| row.value.list_groups()))
+            }
             Self::Exemption(name) => {
                 Ok(access_policy::find(rows, account, name)?.map_or_default(|row| row.value.except_groups))
             }
@@ -59,7 +68,7 @@ impl GroupRight {
     pub(crate) const fn target(&self) -> Option<GroupId> {
         match self {
             Self::Nesting(group) | Self::Activation(group) => Some(*group),
-            Self::Exemption(_) => None,
+            Self::Exemption(_) | Self::Condition(_) => None,
         }
     }
 }

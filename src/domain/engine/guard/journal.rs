@@ -17,7 +17,7 @@ use crate::{AccountId, RawRow, Read, Rejection, Rows, UserId, level};
 
 /// The tables that a guard compares, and the indexes through which it reads them. Sessions are not among them: the earlier rules
 /// are applied to the current sessions.
-const WATCHED: [TableTag; 40] = [
+const WATCHED: [TableTag; 41] = [
     tables::USER.tag(),
     tables::DELETION.tag(),
     tables::END_DATE.tag(),
@@ -58,6 +58,7 @@ const WATCHED: [TableTag; 40] = [
     tables::VERIFIED_DOMAIN.tag(),
     tables::CLIENT_ORGANIZATIONS.tag(),
     tables::ORGANIZATION_ADMIN.tag(),
+    tables::CONDITION_INDEX.tag(),
 ];
 
 /// Those from [`level::CREDENTIAL_REVIEWS`] on, like the operators. A further table changes when all guards run, and what they see.

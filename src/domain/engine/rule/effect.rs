@@ -79,6 +79,7 @@ pub enum Audited<'a> {
     EmailTemplate(TextKind, &'a Label),
     FederatedCredential(&'a ClientId, FederatedCredentialId),
     Group(GroupId),
+    Condition(&'a crate::condition::ConditionName),
     Hook(&'a crate::hook::HookName),
     MailServer,
     MemberEndDate(GroupId, &'a Principal),

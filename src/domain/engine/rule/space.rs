@@ -127,6 +127,7 @@ impl Action {
             Self::User(command) => command.frees_space(),
             Self::Directory(command) => command.frees_space(),
             Self::Organization(command) => command.frees_space(),
+            Self::Condition(command) => matches!(command, crate::condition::ConditionCommand::Delete(_)),
             Self::Hook(command) => command.frees_space(),
             Self::Theme(command) => command.frees_space(),
             Self::Federation(command) => command.frees_space(),

@@ -6,6 +6,7 @@ mod tests;
 use super::changes;
 use super::facts::{Facts, Value};
 use crate::access_policy::{self, network};
+use crate::condition;
 use crate::directory;
 use crate::federation::{self, provider};
 use crate::openid::{self, OpenIdCommand, client, federated, options};
@@ -129,8 +130,9 @@ fn read_facts(context: &Context<'_>, audited: Audited<'_>) -> Result<Option<Fact
         Audited::EmailTemplate(kind, language) => {
             mail::text::find(rows, account, kind, language.as_str())?.as_ref().map(Facts::of_email_template)
         }
-        Audited::Network(name) => {
-            network::find(rows, account, name)?.map(|row| Facts::of_network(&row.value))
+        Audited::Network(id) => network::find(rows, account, id)?.map(|row| Facts::of_network(&row.value)),
+        Audited::Condition(id) => {
+            condition::find(rows, account, id)?.map(|row| Facts::of_condition(&row.value))
         }
         Audited::Hook(name) => crate::hook::find(rows, account, name)?.map(|row| Facts::of_hook(&row.value)),
         Audited::Theme(name) => {

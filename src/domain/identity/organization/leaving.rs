@@ -160,7 +160,7 @@ pub(crate) fn is_purging(
 }
 
 /// Whether the resource is the organization or below it.
-pub(super) fn is_within(
+pub(crate) fn is_within(
     rows: &dyn Read,
     account: AccountId,
     on: &Target,

@@ -1,4 +1,4 @@
-//! Attributes of users: values that only administrators write, and that applications get as claims.
+//! Attributes of users: values that only administrators write, that applications get as claims, and that conditions read.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -39,20 +39,12 @@ impl Attributes {
 
     /// The keys of the object with their values, both as the JSON text has them.
     pub(crate) fn members(&self) -> Vec<(&str, &str)> {
-        let mut members = Vec::new();
-        let mut rest = self.0.strip_prefix('{').unwrap_or_default();
-        while let Some((key, after_key)) = split_json(rest)
-            && let Some((value, after_value)) = split_json(after_key)
-        {
-            members.push((unquote(key).unwrap_or(key), value));
-            rest = after_value;
-        }
-        members
+        split_members(&self.0).collect()
     }
 
     /// The value of a key, as the JSON text has it.
     pub fn member(&self, key: &str) -> Option<&str> {
-        self.members().into_iter().find_map(|(name, value)| (name == key).then_some(value))
+        find_member(&self.0, key)
     }
 
     /// The same object with this JSON text as the value of a key, or without the key.
@@ -72,6 +64,21 @@ impl Attributes {
     pub fn is_empty(&self) -> bool {
         self.0 == EMPTY
     }
+}
+
+/// The value of a key in a compact JSON object. Any other value has no keys.
+pub(crate) fn find_member<'j>(json: &'j str, key: &str) -> Option<&'j str> {
+    split_members(json).find_map(|(name, value)| (name == key).then_some(value))
+}
+
+fn split_members(json: &str) -> impl Iterator<Item = (&str, &str)> {
+    let mut rest = json.strip_prefix('{').unwrap_or_default();
+    std::iter::from_fn(move || {
+        let (key, after_key) = split_json(rest)?;
+        let (value, after_value) = split_json(after_key)?;
+        rest = after_value;
+        Some((unquote(key).unwrap_or(key), value))
+    })
 }
 
 /// The text between the quotes of a JSON string, with its escapes.

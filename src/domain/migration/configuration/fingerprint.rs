@@ -72,6 +72,7 @@ impl State<'_> {
                 federated::list(rows, account, id)?.iter().try_for_each(|credential| self.add(&credential.id))
             }
             Object::Provisioning(id) => self.add_revision(&Resource::Provisioning(id.clone())),
+            Object::Condition(name) => self.add_revision(&Resource::Condition(name.clone())),
             Object::Hook(name) => self.add_revision(&Resource::Hook(name.clone())),
             Object::Theme(name) => self.add_revision(&Resource::Theme(name.clone())),
             Object::Network(name) => self.add_revision(&Resource::Network(name.clone())),

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Plan;
 use crate::access_policy::{AccessPolicyCommand, NetworkName, PolicyName};
 use crate::authority::{self, Caller, Me, permission};
+use crate::condition::{ConditionCommand, ConditionName};
 use crate::console::ConsoleCommand;
 use crate::directory::DirectoryCommand;
 use crate::federation::{FederationCommand, ProviderRef};
@@ -41,6 +42,7 @@ pub enum Object {
     AccessPolicy(PolicyName),
     Theme(ThemeName),
     Hook(HookName),
+    Condition(ConditionName),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,6 +92,7 @@ impl Object {
             }
             Self::EmailTemplate(kind, language) => Action::Mail(MailCommand::ResetText { kind, language }),
             Self::Provisioning(client) => Action::Provisioning(ProvisioningCommand::Delete { client }),
+            Self::Condition(name) => Action::Condition(ConditionCommand::Delete(name)),
             Self::Hook(hook) => Action::Hook(HookCommand::Delete { hook }),
             Self::Theme(theme) => Action::Theme(ThemeCommand::Delete { theme }),
             Self::Network(name) => Action::AccessPolicy(AccessPolicyCommand::DeleteNetwork(name)),

@@ -166,8 +166,11 @@ pub struct Digests {
 }
 
 impl Record {
-    pub(super) const fn names_organization(&self) -> bool {
-        matches!(self.entry, Entry::Supplement(Supplement::Organization(_) | Supplement::Member(_)))
+    pub(super) const fn names_organization_or_condition(&self) -> bool {
+        matches!(
+            self.entry,
+            Entry::Supplement(Supplement::Organization(_) | Supplement::Member(_) | Supplement::Condition(_))
+        )
     }
 
     pub(super) const fn names_entry(&self) -> bool {

@@ -6,6 +6,7 @@ use uuid::Uuid;
 use super::report::{Part, Reason};
 use super::step::{Step, recoverable};
 use super::{EntryProtection, ImportedMember, ImportedOrganization, marks};
+use crate::condition::ConditionFields;
 use crate::group::NewGroup;
 use crate::ldap::posix;
 use crate::openid::imported::ImportedClient;
@@ -33,6 +34,8 @@ pub enum Supplement {
     Organization(Box<ImportedOrganization>),
     /// Follows its organization and its user.
     Member(ImportedMember),
+    /// Follows the roles and groups.
+    Condition(ConditionFields),
 }
 
 impl Step<'_> {
@@ -52,6 +55,7 @@ impl Step<'_> {
             Supplement::AwaitedEntry { user, entry } => self.await_entry(user, *entry),
             Supplement::EntryProtection(stated) => self.protect_synced_user(stated),
             Supplement::Organization(organization) => self.create_organization(organization),
+            Supplement::Condition(condition) => self.create_condition(condition),
             Supplement::Member(member) => self.add_member(member),
             Supplement::ClientWithDisabledService { id, client } => {
                 self.create_client_with_disabled_service(id, client)

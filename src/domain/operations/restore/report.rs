@@ -285,6 +285,7 @@ impl Sides<'_> {
 
     fn list_regained(&self, at: Timestamp, regained: &mut Items) -> Result<(), Rejection> {
         // These come first, because the list is cut, and one of them can reach many users.
+        self.list_restored_attributes(regained)?;
         self.list_regained_group_rights(regained)?;
         self.list_regained_applications(regained)?;
         self.list_regained_delegations(regained)?;
@@ -341,6 +342,14 @@ impl Sides<'_> {
         self.each(&tables::HOOK, self.backup, |key, saved| {
             if !tables::HOOK.has(after, account, key) {
                 left_out.add(Item::new("hook", &saved.name, saved.name.as_str()));
+            }
+            Ok(())
+        })?;
+        self.each(&tables::CONDITION, self.backup, |key, saved| {
+            if !tables::CONDITION.has(after, account, key) {
+                let item = Item::new("condition", &saved.name, saved.name.as_str());
+                left_out
+                    .add(item.with("was deleted, so the restored roles grant its permissions without it"));
             }
             Ok(())
         })?;

@@ -22,6 +22,7 @@ pub(super) fn objects() -> Vec<Object> {
         Object::AccessPolicy(PolicyName::parse("mfa").unwrap()),
         Object::Theme(super::themes::name()),
         Object::Hook(super::hooks::name()),
+        Object::Condition(super::conditions::name()),
     ]
 }
 

@@ -109,6 +109,7 @@ pub(super) fn lines() -> String {
     super::organizations::enum_lines(&mut text);
     super::themes::enum_lines(&mut text);
     super::hooks::enum_lines(&mut text);
+    super::conditions::enum_lines(&mut text);
     text
 }
 

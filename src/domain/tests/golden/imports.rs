@@ -293,6 +293,7 @@ fn supplements() -> Vec<Supplement> {
         }),
         Supplement::Organization(Box::new(super::organizations::imported())),
         Supplement::Member(super::organizations::imported_member()),
+        Supplement::Condition(super::conditions::fields()),
     ]
 }
 

@@ -66,6 +66,7 @@ pub(super) fn rejections() -> Vec<Rejection> {
         Rejection::DomainNotVerified,
         Rejection::OrganizationLockOut("text".to_owned()),
         Rejection::ThemeInUse("text".to_owned()),
+        Rejection::NetworkInCondition(super::conditions::name()),
     ]
 }
 
@@ -109,6 +110,7 @@ pub(super) fn nouns() -> Vec<Noun> {
         Noun::Theme,
         Noun::File,
         Noun::Hook,
+        Noun::Condition,
     ]
 }
 

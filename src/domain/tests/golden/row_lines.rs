@@ -347,6 +347,9 @@ pub(super) fn lines(text: &mut String) {
         HOOK(b"name") = super::hooks::hook();
         HOOK_ACTIVITY(b"name") = super::hooks::activity();
         SESSION_HOOK_VALUES(b"id") = super::hooks::values();
+        CONDITION(b"name") = super::conditions::condition();
+        CONDITION_INDEX(b"key") = [super::conditions::name()].into();
+        CONDITION_REPORT(b"name") = super::conditions::report();
         WIDE_SAMPLE(b"id") = 300;
     }
     cluster_rows(rows, text);

@@ -266,6 +266,7 @@ fn later_actions() -> Vec<Action> {
         Action::Organization(super::organizations::commands().remove(0)),
         Action::Theme(super::themes::commands().remove(0)),
         Action::Hook(super::hooks::commands().remove(0)),
+        Action::Condition(super::conditions::commands().remove(0)),
     ]
 }
 
@@ -481,6 +482,7 @@ pub(super) fn resources() -> Vec<Resource> {
         Resource::AccessPolicy(super::access_policies::policy().name),
         Resource::Theme(super::themes::name()),
         Resource::Hook(super::hooks::name()),
+        Resource::Condition(super::conditions::name()),
     ]
 }
 

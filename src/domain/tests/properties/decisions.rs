@@ -25,6 +25,7 @@ use crate::group::GroupCommand;
 use crate::purge::{self, PurgeCommand};
 use crate::role::NewRole;
 use crate::service::{NewApiKey, NewServiceAccount};
+use crate::tests::no_inputs;
 use crate::user::UserStatus;
 use crate::{Action, Actor, Lifetime, Permission, Principal, Rejection, UserName};
 use oracle::Oracle;
@@ -168,7 +169,7 @@ fn for_each_question(mut visit: impl FnMut(Question<'_>)) {
     for principal in &every_principal() {
         for permission in &permissions {
             for resource in &places {
-                visit(Question { principal, permission, resource: resource.as_ref() });
+                visit(Question { principal, permission, resource: resource.as_ref(), inputs: &no_inputs() });
             }
         }
     }
@@ -237,12 +238,16 @@ fn check_subjects(facts: Facts<'_>, oracle: &Oracle<'_>, sizes: (usize, usize)) 
         for resource in list_places().iter().map(Option::as_ref) {
             let (users, services): (Vec<_>, Vec<_>) = every_principal()
                 .into_iter()
-                .filter(|principal| oracle.decide(Question { principal, permission, resource }).is_allowed())
+                .filter(|principal| {
+                    oracle
+                        .decide(Question { principal, permission, resource, inputs: &no_inputs() })
+                        .is_allowed()
+                })
                 .partition(|principal| matches!(principal, Principal::User(_)));
 
             for (kind, expected) in [(SubjectKind::User, users), (SubjectKind::ServiceAccount, services)] {
                 check_pages(sizes, &expected, &(permission, resource), |paging| {
-                    search::subjects(facts, kind, (permission, resource), paging)
+                    search::subjects(facts, kind, (permission, resource), &no_inputs(), paging)
                 });
             }
         }
@@ -255,11 +260,13 @@ fn check_resources(facts: Facts<'_>, oracle: &Oracle<'_>, sizes: (usize, usize))
             for kind in ["folder", "record"] {
                 let mut expected = oracle.list_known(kind);
                 expected.retain(|one| {
-                    oracle.decide(Question { principal, permission, resource: Some(one) }).is_allowed()
+                    oracle
+                        .decide(Question { principal, permission, resource: Some(one), inputs: &no_inputs() })
+                        .is_allowed()
                 });
 
                 check_pages(sizes, &expected, &(principal, permission, kind), |paging| {
-                    search::resources(facts, (principal, permission), kind, paging)
+                    search::resources(facts, (principal, permission), kind, &no_inputs(), paging)
                 });
             }
         }
@@ -272,11 +279,11 @@ fn check_actions(facts: Facts<'_>, oracle: &Oracle<'_>, sizes: (usize, usize)) {
             let kind = resource.and_then(Target::kind).unwrap_or("record");
             let mut expected = oracle.list_actions(kind);
             expected.retain(|permission| {
-                oracle.decide(Question { principal, permission, resource }).is_allowed()
+                oracle.decide(Question { principal, permission, resource, inputs: &no_inputs() }).is_allowed()
             });
 
             check_pages(sizes, &expected, &(principal, resource), |paging| {
-                search::actions(facts, principal, (kind, resource), paging)
+                search::actions(facts, principal, (kind, resource), &no_inputs(), paging)
             });
         }
     }
@@ -318,7 +325,9 @@ fn a_page_tries_only_the_children_that_it_needs() {
     let world = build_world(history);
 
     let paging = Paging { budget: 5, ..Paging::new(String::new(), 3) };
-    let page = search::resources(facts_of(&world), (&principal, &permission), "record", &paging).unwrap();
+    let page =
+        search::resources(facts_of(&world), (&principal, &permission), "record", &no_inputs(), &paging)
+            .unwrap();
 
     let found: Vec<_> = page.results.iter().map(Target::as_str).collect();
     assert_eq!(found, ["record/210", "record/211", "record/212"]);

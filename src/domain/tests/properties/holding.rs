@@ -11,6 +11,7 @@ use crate::binding::{BindingKey, Grantee, Target};
 use crate::decision::{Decision, Facts, Question, decide};
 use crate::group::{self as groups, nested};
 use crate::rows::tables;
+use crate::tests::no_inputs;
 use crate::{AccountId, Permission, Principal, RoleName, authority, membership, role};
 
 /// Queries in addition to the permissions in the pool.
@@ -102,7 +103,7 @@ proptest! {
                     let is_administrative = *wanted == "*" || wanted.starts_with("iam:");
                     let targets: &[&str] = if is_administrative { &["*"] } else { &["*", "record/*", "record/1"] };
                     let facts = Facts { rows: &world.rows, account, now: world.at };
-                    let question = Question { principal: &principal, permission: &permission, resource: Some(&record) };
+                    let question = Question { principal: &principal, permission: &permission, resource: Some(&record), inputs: &no_inputs() };
                     let decision = decide(facts, question).unwrap();
                     let holds = (decision != Decision::Inactive).then_some(decision.is_allowed());
                     let slowly = slowly_holds(&world, account, &principal, wanted, targets);

@@ -21,6 +21,7 @@ use crate::mail::link::LinkCommand;
 use crate::rows::tables;
 use crate::session::{self, Refresh};
 use crate::testing::MemoryRows;
+use crate::tests::no_inputs;
 use crate::{AccountId, Action, Actor, Email, Lifetime, Rejection, Timestamp, openid};
 
 proptest! {
@@ -166,7 +167,10 @@ fn decide_all(rows: &MemoryRows, account: AccountId, now: Timestamp) -> Vec<Resu
     for principal in &every_principal() {
         for asked in (0..PERMISSIONS.len()).map(permission) {
             for resource in [None, Some(&record)] {
-                all.push(decide(facts, Question { principal, permission: &asked, resource }));
+                all.push(decide(
+                    facts,
+                    Question { principal, permission: &asked, resource, inputs: &no_inputs() },
+                ));
             }
         }
     }

@@ -29,6 +29,7 @@ use crate::openid::options::ClientOption;
 use crate::restore::RestoreOptions;
 use crate::role::{NewRole, RoleChanges};
 use crate::testing::MemoryRows;
+use crate::tests::no_inputs;
 use crate::{
     Action, Actor, Command, GroupId, Label, Lifetime, Origin, Permission, Principal, Read, Timestamp, UserId,
     effective, user as users,
@@ -226,8 +227,12 @@ fn real_difference(before: &dyn Read, after: &dyn Read, now: Timestamp) -> Sides
             }
             let holds = |rows: &dyn Read, on: &str| {
                 let resource = Target::parse(on).unwrap();
-                let question =
-                    Question { principal: &who, permission: &permission, resource: Some(&resource) };
+                let question = Question {
+                    principal: &who,
+                    permission: &permission,
+                    resource: Some(&resource),
+                    inputs: &no_inputs(),
+                };
                 decision::decide(Facts { rows, account: account(0), now }, question).unwrap().is_allowed()
             };
             for (side, [with, without]) in [[after, before], [before, after]].into_iter().enumerate() {

@@ -18,6 +18,7 @@ use crate::decision::{Facts, Question, decide};
 use crate::resource::{self, ResourceCommand};
 use crate::role::NewRole;
 use crate::rows::{joined, tables};
+use crate::tests::no_inputs;
 use crate::user::attributes::Attributes;
 use crate::{AccountId, Action, Actor, Command, Permission, Principal, Rejection, level};
 
@@ -110,7 +111,12 @@ fn list_readable(world: &World) -> BTreeSet<Target> {
     let principal = Principal::User(user(2));
     let is_readable = |resource: &Target| {
         let permission = resource.permission(Permission::parse("read").unwrap()).unwrap();
-        let question = Question { principal: &principal, permission: &permission, resource: Some(resource) };
+        let question = Question {
+            principal: &principal,
+            permission: &permission,
+            resource: Some(resource),
+            inputs: &no_inputs(),
+        };
         decide(facts, question).unwrap().is_allowed()
     };
     RESOURCES.iter().map(|text| Target::parse(text).unwrap()).filter(is_readable).collect()

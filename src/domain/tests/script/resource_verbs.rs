@@ -6,6 +6,7 @@ use crate::binding::Target;
 use crate::decision::{self, Explanation, Facts, NearMiss, Question};
 use crate::effective::Grant;
 use crate::resource::{self, ResourceCommand};
+use crate::tests::no_inputs;
 use crate::user::attributes::Attributes;
 use crate::{Action, Permission};
 
@@ -57,7 +58,12 @@ fn explain(words: &Words<'_>, labels: &mut Labels, facts: Facts<'_>) -> Explanat
     let principal = labels.principal(words.at(1));
     let permission = Permission::parse(words.at(2)).unwrap();
     let resource = parse_target(words.at(3));
-    let question = Question { principal: &principal, permission: &permission, resource: Some(&resource) };
+    let question = Question {
+        principal: &principal,
+        permission: &permission,
+        resource: Some(&resource),
+        inputs: &no_inputs(),
+    };
     decision::explain(facts, question).unwrap()
 }
 

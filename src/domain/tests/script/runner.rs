@@ -13,6 +13,7 @@ use crate::decision::Facts;
 use crate::reseal::{self, SealedSecret};
 use crate::restore::RestoredRow;
 use crate::testing::MemoryRows;
+use crate::tests::no_inputs;
 use crate::tests::properties::restores;
 use crate::{
     AccountId, Action, Actor, Command, Expectation, Lifetime, Origin, Principal, Read, Rejection, Reply,
@@ -417,11 +418,15 @@ impl Runner {
             "stopped" => {
                 let principal = Principal::Subject(subject::id_of(&name()));
                 let steps = words.steps(2);
-                let stop = steps.stop(rows, account, &principal, at).unwrap();
+                let stop = steps.stop(Facts { rows, account, now: at }, &principal, &no_inputs()).unwrap();
                 stop.map_or("nowhere".to_owned(), ToString::to_string)
             }
             "runners" => {
-                let found = words.steps(1).runners(rows, account, at, || true).unwrap().principals;
+                let found = words
+                    .steps(1)
+                    .runners(Facts { rows, account, now: at }, &no_inputs(), || true)
+                    .unwrap()
+                    .principals;
                 listed(found.iter().map(|found| found.standing(rows, account).unwrap().name))
             }
             "holdings" => {
@@ -504,6 +509,7 @@ fn refusal(rejection: &Rejection) -> String {
         | Rejection::DeniedByPolicy(_)
         | Rejection::StepUpByPolicy { .. }
         | Rejection::NetworkInUse(_)
+        | Rejection::NetworkInCondition(_)
         | Rejection::ThemeInUse(_)
         | Rejection::AlreadyRequested
         | Rejection::AlreadyMember

@@ -8,7 +8,7 @@ from . import types
 from ._async_client import AsyncClient
 from ._call import ResponseInfo
 from ._client import Client
-from ._errors import ApiError, ConclaveError, InvalidTokenError, RevokedTokenError, UnavailableError
+from ._errors import ApiError, ConclaveError, ForbiddenError, InvalidTokenError, RevokedTokenError, UnavailableError
 from ._events import Event
 from ._guard import AccessDeniedError
 from ._principal import Claims, Organization, Principal
@@ -23,6 +23,7 @@ __all__ = [
     "Client",
     "ConclaveError",
     "Event",
+    "ForbiddenError",
     "InvalidTokenError",
     "Organization",
     "Principal",

@@ -90,3 +90,15 @@ class RevokedTokenError(InvalidTokenError):
 
     def __init__(self, message: str = "The token is revoked.") -> None:
         super().__init__(message)
+
+
+class ForbiddenError(ConclaveError):
+    """The token is valid, but may not do this: respond with 403."""
+
+    def __init__(self, reason: str, message: str) -> None:
+        super().__init__(reason, message)
+        self.reason = reason
+        """Such as `no_role`, `condition_failed`, `insufficient_scope` or `wrong_organization`."""
+
+    def __str__(self) -> str:
+        return str(self.args[1])

@@ -10,7 +10,7 @@ from typing import Literal
 
 import anyio.to_thread
 
-from ._errors import ApiError, ConclaveError, InvalidTokenError, log
+from ._errors import ApiError, ConclaveError, ForbiddenError, InvalidTokenError, log
 from ._online import check_active, is_allowed
 from ._principal import Claims, Principal
 from ._verifier import BOUND, NO_ORGANIZATION, Verifier
@@ -88,6 +88,12 @@ class Caller:
                     raise
                 log.warning("Cannot check %s: %s", permission, error)
         raise denied
+
+    def authorize(self, action: str, resource: tuple[str, str], path: Mapping[str, object]) -> Principal:
+        """`resource` is as for `permit`."""
+        with _denying():
+            self._claims = self._verifier.authorize(self._token(), action, (resource[0], str(path[resource[1]])))
+        return Principal.from_claims(self._claims)
 
     def _token(self) -> str:
         if self._scheme == "dpop":
@@ -175,6 +181,9 @@ def _denying() -> Iterator[None]:
         yield
     except InvalidTokenError as error:
         raise AccessDeniedError(401, "invalid_token", str(error)) from error
+    except ForbiddenError as error:
+        code = "insufficient_scope" if error.reason == "insufficient_scope" else "forbidden"
+        raise AccessDeniedError(403, code, str(error)) from error
     except ConclaveError as error:
         # The reason names nodes and the application's own permissions, so only the log gets it.
         log.error("Cannot check a request: %s", error)

@@ -1,10 +1,13 @@
 """Validates access tokens with an account's public keys and status lists, without a request for each token."""
 
+from collections.abc import Mapping
+
 import anyio.to_thread
 
 from ._cache import WouldBlock
+from ._call import read_field
 from ._client import Client
-from ._errors import InvalidTokenError
+from ._errors import ForbiddenError, InvalidTokenError
 from ._keys import Keys, is_v1_token
 from ._principal import Claims, read_organization
 from ._process import PerProcess
@@ -58,6 +61,42 @@ class Verifier:
             return self._verify(token, block=False)
         except WouldBlock:
             return await anyio.to_thread.run_sync(self.verify, token)
+
+    def authorize(
+        self,
+        token: str,
+        action: str,
+        resource: tuple[str, str],
+        *,
+        properties: Mapping[str, object] | None = None,
+        context: Mapping[str, object] | None = None,
+    ) -> Claims:
+        """Like `verify`, and asks Conclave in one request whether the token may perform the action on the resource now.
+
+        `resource` is a type and an ID. Conditions read its `properties`, and the `context`. Also raises
+        `ForbiddenError` (403). The client needs `iam:checks:read` and `iam:tokens:introspect`.
+        """
+        if self._profile == "keystone":
+            raise ValueError("authorize accepts the tokens of OIDC and /v1: use require_permission for these")
+        claims = self.verify(token)
+
+        response = self.client.evaluate(
+            {
+                "subject": {"type": "access_token", "id": token.strip(), "properties": {"audience": self._audience}},
+                "action": {"name": action},
+                "resource": {"type": resource[0], "id": str(resource[1]), "properties": dict(properties or {})},
+                "context": dict(context or {}),
+            }
+        )
+        if read_field(response, "decision", bool):
+            return claims
+
+        denial = read_field(response, "context", dict)
+        reason = read_field(denial, "reason", str)
+        message = read_field(denial.get("error"), "message", str)
+        if reason == "invalid_token":
+            raise InvalidTokenError(message)
+        raise ForbiddenError(reason, message)
 
     def _verify(self, token: str, *, block: bool) -> Claims:
         if not isinstance(token, str):

@@ -102,6 +102,19 @@ def require_permission(permission: str, *, resource: tuple[str, str] | None = No
     return dependency
 
 
+def require_access(action: str, resource: tuple[str, str]) -> Callable[..., Principal]:
+    """Asks Conclave in one request whether the token is valid, and may perform the action on the resource now.
+
+    `resource` is a type and the path parameter with the ID, such as `("order", "order_id")`. Unlike
+    `require_permission`, it also applies the token's scopes and organization, and needs `iam:tokens:introspect`.
+    """
+
+    def dependency(request: Request, caller: Annotated[Caller, Depends(_caller)]) -> Principal:
+        return caller.authorize(action, resource, request.path_params)
+
+    return dependency
+
+
 def _claims_if(rule: Rule) -> Callable[..., Awaitable[Claims]]:
     async def dependency(claims: Annotated[Claims, Depends(get_current_token_payload)]) -> Claims:
         rule(Principal.from_claims(claims))

@@ -88,6 +88,15 @@ def require_permission[View: Callable[..., Any]](
     return lambda view: _protect(view, lambda caller, path: caller.permit(permission, resource, path))
 
 
+def require_access[View: Callable[..., Any]](action: str, resource: tuple[str, str]) -> Callable[[View], View]:
+    """Asks Conclave in one request whether the token is valid, and may perform the action on the resource now.
+
+    `resource` is a type and the path parameter with the ID, such as `("order", "order_id")`. Unlike
+    `require_permission`, it also applies the token's scopes and organization, and needs `iam:tokens:introspect`.
+    """
+    return lambda view: _protect(view, lambda caller, path: caller.authorize(action, resource, path))
+
+
 def _require[View: Callable[..., Any]](rule: Rule) -> Callable[[View], View]:
     return lambda view: _protect(view, lambda caller, _: caller.principal(rule))
 

@@ -17,6 +17,7 @@ def requirements(helpers):
         "scopes": helpers.require_scopes("read", "write"),
         "any-scope": helpers.require_any_scope(["read", "write"]),
         "permission": helpers.require_permission("order:read", resource=("order", "order")),
+        "access": helpers.require_access("read", ("order", "order")),
         "any-organization": helpers.require_organization(),
         "organization": helpers.require_organization("order", roles=["editor", "owner"]),
     }

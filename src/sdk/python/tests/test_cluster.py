@@ -16,7 +16,7 @@ import pytest
 from cluster import PASSWORD, PATIENCE, eventually
 from fakes import API, Blocking
 
-from conclave_iam import ApiError, AsyncClient, Client, InvalidTokenError, ResponseInfo, UnavailableError, Verifier
+from conclave_iam import ApiError, AsyncClient, Client, ForbiddenError, InvalidTokenError, ResponseInfo, UnavailableError, Verifier
 
 TESTS = Path(__file__).parent
 SAMPLE = TESTS.parent / "sample"
@@ -155,6 +155,21 @@ def test_helpers_with_tokens_of_v1(cluster, admin, status_lists):
         Verifier(Client(cluster.urls, "default"), audience="conclave").verify(token)
     admin.disable_user("mara")
     eventually(lambda: "revoked" in send("user", token).text)
+
+
+@pytest.mark.parametrize("framework", ["fastapi", "flask", "django"])
+def test_one_request_checks_token_permission_and_conditions(admin, framework):
+    token, verifier = mara_signs_in(admin), Verifier(admin, audience="conclave")
+    tests = [{"path": "resource.id", "op": "ne", "value": "8"}, {"path": "context.bulk", "op": "absent"}]
+    admin.set_condition("not-8", {"permissions": ["order:read"], "any": [tests], "state": "enforced"})
+    send = apps.sender(framework, verifier)
+    assert [send("access", token, order).status_code for order in ("7", "8", "9" * 300)] == [200, 403, 403]
+    with pytest.raises(ForbiddenError) as raised:
+        verifier.authorize(token, "read", ("order", "7"), context={"bulk": True})
+    assert raised.value.reason == "condition_failed"
+
+    admin.end_user_sessions("mara")
+    assert [send("access", one).status_code for one in (token, "", "a.b.c")] == [401, 401, 401]
 
 
 def test_a_verifier_follows_an_emergency_key_rotation(admin):

@@ -64,6 +64,18 @@ export class RevokedTokenError extends InvalidTokenError {
   override name = "RevokedTokenError";
 }
 
+/** The token is valid, but may not do this. Respond with 403. */
+export class ForbiddenError extends ConclaveError {
+  override name = "ForbiddenError";
+  /** Such as `no_role`, `condition_failed`, `insufficient_scope` or `wrong_organization`. */
+  readonly reason: string;
+
+  constructor(reason: string, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
 /** For a successful response without a field that the SDK itself relies on. */
 export function missingField(name: string): ConclaveError {
   return new ConclaveError(`The response has no valid ${name}. Is the URL that of Conclave?`);

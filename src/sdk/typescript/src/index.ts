@@ -14,7 +14,14 @@ export type {
 } from "./call.js";
 export { Client, type ClientOptions } from "./client.js";
 export type { TokenSource } from "./credentials.js";
-export { ApiError, ConclaveError, InvalidTokenError, RevokedTokenError, UnavailableError } from "./errors.js";
+export {
+  ApiError,
+  ConclaveError,
+  ForbiddenError,
+  InvalidTokenError,
+  RevokedTokenError,
+  UnavailableError,
+} from "./errors.js";
 export type { EventOptions, EventStream, RecordEvent, RecordStream, StreamEvent } from "./events.js";
 export type { Fetch, WebSocketClass } from "./platform.js";
 export type { types };

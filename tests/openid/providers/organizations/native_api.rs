@@ -7,6 +7,7 @@ use support::client::Ask;
 
 use super::Customer;
 use crate::providers::person;
+use crate::token_subjects::{API, question};
 
 /// Carla administers Acme and Globex, and the application may use the API for her.
 async fn start() -> Customer {
@@ -73,4 +74,34 @@ async fn a_token_from_its_provider_opens_no_route_outside_the_organization_even_
     patch(json!({"attributes": {"plan": "free"}})).await.is(403);
     ask(&customer, &token, "GET", "/organizations/acme/members/sam").await.is(404);
     ask(&customer, &token, "PUT", "/organizations/acme/members/sam").json(&json!({})).await.is(404);
+}
+
+#[tokio::test]
+async fn a_check_of_a_token_from_its_provider_counts_no_role_or_group_of_the_account() {
+    let customer = start().await;
+    let product = &customer.product;
+    product.add_notes(json!({"organizations": "optional"})).await;
+    product.set_member("acme", "carla", "viewer").await;
+    customer.link_and_visit("carla").await;
+    product.send("PUT", "/users/carla/roles/editor", json!({})).await.is(200);
+    let on_all_notes = json!({"principal": "users/carla", "role": "editor", "on": "notes/*"});
+    product.send("POST", "/bindings", on_all_notes).await.is(201);
+    product.send("POST", "/groups", json!({"name": "Staff"})).await.is(201);
+    product.send("PUT", "/groups/Staff/members/users/carla", json!({})).await.is(200);
+
+    let parameters = [("organization", "acme"), ("resource", API)];
+    let by_password = product.redeem(&product.sign_in("carla", &parameters).await).await.text("access_token");
+    let mut tab = product.begin(&parameters).await;
+    customer.answer(tab.follow_button(super::BUTTON).await, person("carla")).await;
+    let by_provider = product.redeem(&tab).await.text("access_token");
+    let judge_both = async |action: &str| {
+        let judge = async |token: &str| product.judge(&question(token, action, "notes/acme")).await;
+        [judge(&by_password).await, judge(&by_provider).await]
+    };
+
+    assert_eq!(judge_both("read").await, ["granted", "granted"]);
+    assert_eq!(judge_both("write").await, ["granted", "no_role"]);
+    let staff_only = json!({"permissions": ["notes:read"], "any": [[{"role": "editor"}], [{"group": "Staff"}]], "state": "enforced"});
+    product.send("PUT", "/conditions/staff", staff_only).await.is(201);
+    assert_eq!(judge_both("read").await, ["granted", "condition_failed"]);
 }

@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::domain::Action;
 use crate::domain::access_policy::{AccessPolicyCommand, network};
 use crate::domain::authority::permission;
+use crate::domain::condition::{self, ConditionName};
 use crate::domain::configuration::Object;
 use crate::http::problem::Problem;
 use crate::native::config::change::{Change, Verb};
@@ -19,7 +20,7 @@ impl Kind for Networks {
     fn section(&self) -> Section {
         Section {
             name: "networks",
-            about: "The IP address ranges that access policies refer to, by name.",
+            about: "The IP address ranges that access policies and conditions refer to, by name.",
             is_single: false,
             permissions: &[permission::READ_SETTINGS],
         }
@@ -51,8 +52,14 @@ impl Kind for Networks {
         let (Object::Network(name), Verb::Update) = (object, change.action) else { return Ok(None) };
 
         let policies = network::list_policies(scope.rows, scope.account, name)?;
-        let names: Vec<&str> = policies.iter().map(|policy| policy.name.as_str()).collect();
-        Ok((!names.is_empty())
-            .then(|| format!("changes where these access policies apply: {}", names.join(", "))))
+        let policies: Vec<&str> = policies.iter().map(|policy| policy.name.as_str()).collect();
+        let conditions = condition::list_naming_network(scope.rows, scope.account, name)?;
+        let conditions: Vec<&str> = conditions.iter().map(ConditionName::as_str).collect();
+
+        let effects = [("these access policies apply", policies), ("these conditions hold", conditions)];
+        let effects = effects.into_iter().filter(|(_, names)| !names.is_empty());
+        let effects: Vec<_> =
+            effects.map(|(what, names)| format!("changes where {what}: {}", names.join(", "))).collect();
+        Ok((!effects.is_empty()).then(|| effects.join("; ")))
     }
 }

@@ -5,6 +5,7 @@ use crate::access_policy::{AccessPolicy, Applications, Network, Requirement};
 use crate::access_request::{Eligible, RequestSettings};
 use crate::access_review::ReviewSettings;
 use crate::binding::Validity;
+use crate::condition::{Condition, Operand, Test};
 use crate::delegation::Manages;
 use crate::directory::Directory;
 use crate::federation::ProviderId;
@@ -129,6 +130,29 @@ impl Facts {
             .with_optional("require", require.map(Requirement::name))
             .with_optional("max_age_s", max_age.map(Lifetime::seconds))
             .with("state", state.name())
+    }
+
+    pub(in crate::governance::audit) fn of_condition(condition: &Condition) -> Self {
+        let Condition { name: _, permissions, any, state } = condition;
+        let describe = |test: &Test| match test {
+            Test::Compare(path, comparison, Operand::Constant(json)) => {
+                format!("{path} {} {json}", comparison.name())
+            }
+            Test::Compare(path, comparison, Operand::Other(other)) => {
+                format!("{path} {} {other}", comparison.name())
+            }
+            Test::InNetwork(path, name) => format!("{path} in_network {name}"),
+            Test::Absent(path) => format!("{path} absent"),
+            Test::Role(name) => format!("role/{name}"),
+            Test::Group(id) => format!("group/{id}"),
+            Test::Deleted(what) => format!("deleted {what}"),
+        };
+
+        // Each test is a value of its own, because long values are cut.
+        let facts = Self::default().with_list("permissions", permissions).with("state", state.name());
+        any.iter().enumerate().fold(facts, |facts, (position, tests)| {
+            facts.with_list(&format!("any.{position}"), tests.iter().map(describe))
+        })
     }
 
     pub(in crate::governance::audit) fn of_binding(validity: Validity) -> Self {

@@ -1,6 +1,7 @@
 //! Lists the regained rights for which a new row is not enough: the rows on both sides must be compared.
 
 use super::{Item, Items, Sides};
+use crate::condition::Path;
 use crate::delegation::{self, Manages};
 use crate::effective::group_right::{self, GroupRight};
 use crate::openid::access::{self, Access, Match};
@@ -8,6 +9,17 @@ use crate::rows::tables;
 use crate::{Principal, Read, Rejection, Timestamp, end_date, group, role};
 
 impl Sides<'_> {
+    /// The conditions stay as they are in the cluster, but a record that was archived since is writable again.
+    pub(super) fn list_restored_attributes(&self, regained: &mut Items) -> Result<(), Rejection> {
+        self.each(&tables::CONDITION, self.after, |_, condition| {
+            if condition.paths().any(Path::reads_attribute) {
+                let item = Item::new("condition", &condition.name, condition.name.as_str());
+                regained.add(item.with("reads attributes of users or resources, which are as in the backup"));
+            }
+            Ok(())
+        })
+    }
+
     pub(super) fn list_regained_group_rights(&self, regained: &mut Items) -> Result<(), Rejection> {
         let changes = group_right::compare_all(self.before, self.after, self.account)?;
         for change in changes.into_iter().filter(|change| change.is_gained) {
@@ -16,6 +28,7 @@ impl Sides<'_> {
                 GroupRight::Activation(target) => {
                     format!("may activate the group {}", self.name_group(target)?.name)
                 }
+                GroupRight::Condition(name) => format!("passes a test of the condition {name}"),
                 GroupRight::Exemption(policy) => format!("exemption from the access policy {policy}"),
             };
             regained.add(self.name_group(change.group)?.with(&detail));

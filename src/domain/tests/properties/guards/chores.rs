@@ -10,6 +10,7 @@ use super::moves::Staff;
 use super::writers;
 use crate::account::Reopening;
 use crate::binding::{BindingKey, Grantee, Target};
+use crate::condition::{Condition, ConditionCommand};
 use crate::console::ConsoleCommand;
 use crate::credential::CredentialCommand;
 use crate::directory::DirectoryCommand;
@@ -99,6 +100,13 @@ fn use_hook(session: Uuid, expires_at: Timestamp) -> Vec<Action> {
     commands.map(Action::Hook).into()
 }
 
+/// No guard may read a condition: sessions and tokens do not depend on one.
+fn use_condition() -> Vec<Action> {
+    let sample = crate::tests::golden::conditions::condition();
+    let never = Condition { any: vec![sample.tests().last().cloned().into_iter().collect()], ..sample };
+    [ConditionCommand::Set(never.clone()), ConditionCommand::Delete(never.name)].map(Action::Condition).into()
+}
+
 impl Chore {
     pub(super) const ALL: [Self; 8] = [
         Self::ServiceAccount,
@@ -122,7 +130,8 @@ impl Company {
                 rotate_client_secrets(ids)
             }
             Chore::Connections => {
-                [self.maintain_connections(ids), use_hook(ids[0], self.world.at.plus(MONTH))].concat()
+                [self.maintain_connections(ids), use_hook(ids[0], self.world.at.plus(MONTH)), use_condition()]
+                    .concat()
             }
             Chore::Provisioning => self.provision_portal(seat, ProvisioningId::new(ids[0])),
             Chore::Jobs => return self.run_jobs(),

@@ -34,6 +34,7 @@ use crate::session::{self, NewRefresh, NewSession, Proof, TokenProfile};
 use crate::slug::Slug;
 use crate::testing::MemoryRows;
 use crate::tests::growth::trial::JOBS;
+use crate::tests::no_inputs;
 use crate::user::attributes::Attributes;
 use crate::user::{self, NewUser};
 use crate::{
@@ -307,8 +308,12 @@ impl World {
     pub(super) fn may_edit(&self, user: UserId, resource: &Target) -> bool {
         let facts = Facts { rows: &self.rows, account: account(), now: self.now };
         let permission = Permission::parse("document:edit").unwrap();
-        let question =
-            Question { principal: &Principal::User(user), permission: &permission, resource: Some(resource) };
+        let question = Question {
+            principal: &Principal::User(user),
+            permission: &permission,
+            resource: Some(resource),
+            inputs: &no_inputs(),
+        };
         decision::decide(facts, question).unwrap().is_allowed()
     }
 

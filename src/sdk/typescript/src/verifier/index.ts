@@ -1,11 +1,12 @@
 // The entry `conclave-iam/verifier`, for services. It is separate because it requires `jose`.
 
 import type { Client } from "../client.js";
-import { InvalidTokenError, RevokedTokenError } from "../errors.js";
+import { ForbiddenError, InvalidTokenError, missingField, RevokedTokenError } from "../errors.js";
+import type { AuthzenResource } from "../generated/types.js";
 import { isV1Token, KeySet, readHeader } from "./keys.js";
 import { type StatusClaim, StatusLists } from "./status.js";
 
-export { InvalidTokenError, RevokedTokenError, UnavailableError } from "../errors.js";
+export { ForbiddenError, InvalidTokenError, RevokedTokenError, UnavailableError } from "../errors.js";
 
 export interface VerifierOptions {
   /** Your API's identifier for OIDC tokens, or `conclave` for tokens of `/v1`. */
@@ -64,6 +65,7 @@ export interface Claims {
 
 /** Verifies access tokens, including their revocation, without a request for each. Create one verifier and share it. */
 export class Verifier {
+  private readonly client: Client;
   private readonly audience: string;
   private readonly requireStatus: boolean;
   private readonly keycloakFormat: boolean;
@@ -71,12 +73,13 @@ export class Verifier {
   private readonly keys: KeySet;
   private readonly lists: StatusLists;
 
-  /** The client names the nodes and the account, and needs no credentials. */
+  /** The client names the nodes and the account, and needs credentials only for `authorize`. */
   constructor(client: Client, options: VerifierOptions) {
     const { issuer, audience, timeoutMs = 4500 } = options;
     // `jose` would accept any audience.
     if (!audience) throw new TypeError("`audience` is required.");
     const transport = client.transport.withTimeouts(timeoutMs, timeoutMs / 3);
+    this.client = client;
     this.audience = audience;
     this.requireStatus = options.requireStatus ?? false;
     this.keycloakFormat = options.keycloakFormat ?? false;
@@ -108,6 +111,26 @@ export class Verifier {
       throw new InvalidTokenError("The token has no status. Enable `status_lists`, and get a new token.");
     }
     return claims;
+  }
+
+  /**
+   * Like `verify`, and asks Conclave in one request whether the token may perform the action on the resource now. Also
+   * throws `ForbiddenError` (403). The client needs `iam:checks:read` and `iam:tokens:introspect`.
+   */
+  async authorize(
+    token: string,
+    action: string,
+    resource: AuthzenResource,
+    context: Record<string, unknown> = {},
+  ): Promise<Claims> {
+    const claims = await this.verify(token);
+    const subject = { type: "access_token", id: token, properties: { audience: this.audience } };
+    const response = await this.client.evaluate({ subject, action: { name: action }, resource, context });
+    if (response?.decision === true) return claims;
+
+    const { reason, error } = response?.context ?? {};
+    if (!reason || !error) throw missingField("context");
+    throw reason === "invalid_token" ? new InvalidTokenError(error.message) : new ForbiddenError(reason, error.message);
   }
 
   /** Stops polling, until the next token. */

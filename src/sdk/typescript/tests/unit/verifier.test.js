@@ -237,3 +237,21 @@ for (const [name, wrong] of Object.entries(wrongLists)) {
     equal(nodes(), "aab");
   });
 }
+
+test("authorize allows only after a decision, and tells 401 from 403", async () => {
+  const denial = (reason) => ({ decision: false, context: { reason, error: { status: 0, message: "No." } } });
+  const responses = [{ decision: true }, denial("no_role"), denial("invalid_token"), { decision: "true" }];
+  const respond = ({ target }) => (target === "/access/v1/evaluation" ? json(responses.shift()) : keys("old"));
+  const { client, requests } = mockClient(respond);
+  const verifier = new Verifier(client, { audience: "conclave" });
+  const token = await sign({});
+  const authorize = (given = token) => verifier.authorize(given, "read", { type: "order", id: "7" });
+
+  equal((await authorize()).sub, "ana");
+  const subject = { type: "access_token", id: token, properties: { audience: "conclave" } };
+  deepEqual(JSON.parse(requests.at(-1).body).subject, subject);
+  await rejects(authorize("a.b.c"), { name: "InvalidTokenError" });
+  await rejects(authorize(), { name: "ForbiddenError", reason: "no_role" });
+  await rejects(authorize(), { name: "InvalidTokenError" });
+  await rejects(authorize(), { name: "ConclaveError" });
+});
