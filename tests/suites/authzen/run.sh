@@ -1,13 +1,18 @@
 #!/usr/bin/env bash
-# Asks a follower of a new three-node cluster for decisions with apparitor, a foreign AuthZEN client. It has no searches.
+# Checks the decisions of three nodes with a foreign client, the AuthZEN working group's cases, Cedar, and a history under leases.
 #
-# PORT [19030] is the first port.
+#   tests/run authzen [-- vectors | certification | cedar | history]...    the client, apparitor, always runs
+#
+# AUTHZEN_VECTORS names the directory with the working group's vectors. Without it, that part is NOT RUN, and says where to get them.
+# SEED [1] chooses the random conditions and the order of changes. PORT [19030] is the first port.
 set -euo pipefail
 source "$(dirname "$0")/../../../scripts/lib.sh"
 use_binary
 
 install_python_packages -r "$here/tests/suites/authzen/requirements.txt"
 
+# The history signs users in all the time.
+export CONCLAVE_ARGON2_MEMORY_KIB=7168 CONCLAVE_ARGON2_ITERATIONS=1 CONCLAVE_RATE_LIMIT_LOGIN=off CONCLAVE_RATE_LIMIT_SERVICE=off
 up "${PORT:-19030}"
 url=${urls[$(leader) % 3]}
 password='seven kettles on a shelf'
@@ -32,4 +37,9 @@ drive "$token" accepted 'with an access token'
 drive "$key" accepted 'with an API key'
 expect 204 DELETE "$api/service-accounts/gateway/keys/$(member key_id <<< "$gateway")" "$token"
 drive "$key" rejected 'with a revoked API key'
-say 'authzen: apparitor gets the expected decisions with an access token and an API key, and 401 after a revocation'
+say 'apparitor: gets the expected decisions with an access token and an API key, and 401 after a revocation'
+
+pids=("$(pid_of 1)" "$(pid_of 2)" "$(pid_of 3)")
+# A paused node would never end.
+trap 'kill -CONT "${pids[@]}" || true; down' EXIT
+"$venv/bin/python3" -B "$here/tests/suites/authzen/main.py" --urls "${urls[@]}" --pids "${pids[@]}" --config "$work/dev/node-1.toml" "$@"
