@@ -64,9 +64,11 @@ class Data:
         turn, record = divmod(number, self.records)
         return (record + turn + 1) % MEMBERS, record
 
+    def is_editor(self, user: int, record: int) -> bool:
+        return user in (self.find_editor(number)[0] for number in range(record, self.edit_bindings, self.records))
+
     def may_read(self, user: int, record: int) -> bool:
-        editors = (self.find_editor(number)[0] for number in range(record, self.edit_bindings, self.records))
-        return user % DEPARTMENTS == record % SPACES or user in editors
+        return user % DEPARTMENTS == record % SPACES or self.is_editor(user, record)
 
     def draw_direct(self, rng: random.Random) -> Question:
         """The department's role is on the record itself."""

@@ -6,13 +6,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from decisions_data import ROLES, Data, list_memberships
+from decisions_conditions import describe_record, describe_user
+from decisions_data import MEMBERS, ROLES, Data, list_memberships
 from processes import Failed, end, start, until
 
 from cluster import ask
 
 POLICY = Path(__file__).with_name("decisions.rego")
 PATH = "/v1/data/authz/allow"
+PATH_WITH_CONDITIONS = "/v1/data/authz/allow_with_conditions"
 ABOVE = 60
 
 
@@ -36,7 +38,10 @@ def build_document(data: Data) -> dict[str, Any]:
         "roles": {name: dict.fromkeys(permissions, True) for name, permissions in ROLES.items()},
         "member_of": build_graph((member, f"groups/{group}") for member, group in list_memberships()),
         "parents": parents,
-        "bindings": bindings}
+        "bindings": bindings,
+        "attributes": {
+            "users": {f"u-{user}": describe_user(user) for user in range(MEMBERS)},
+            "records": {str(record): describe_record(record) for record in range(data.records)}}}
 
 
 @contextlib.contextmanager
