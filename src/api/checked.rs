@@ -7,6 +7,7 @@ use crate::domain::audit::Observation;
 use crate::domain::binding::Target;
 use crate::domain::condition::report;
 use crate::domain::decision::Verdict;
+use crate::domain::workflow::Steps;
 use crate::domain::{Permission, Principal};
 
 /// The event and the target of a question's record.
@@ -19,11 +20,15 @@ pub struct Checked {
 impl Checked {
     /// `about` is `None` for an unknown name. That may be anything, even a password in the wrong field, so it is not recorded.
     pub fn decision(about: Option<Principal>, permission: &Permission, on: Option<&Target>) -> Self {
-        let who = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
+        let who = name_subject(about);
         match on {
             Some(on) => Self::new("check.resource", format!("{} {permission} for {who}", on.escaped())),
             None => Self::new("check.permission", format!("{permission} for {who}")),
         }
+    }
+
+    pub(super) fn workflow(about: Option<Principal>, steps: &Steps) -> Self {
+        Self::new("check.workflow", format!("{} for {}", steps.shown(), name_subject(about)))
     }
 
     /// Who has a permission by which role. With a resource, it is recorded as a search, which names the resource.
@@ -75,6 +80,10 @@ impl Checked {
         let seen = call.seen(caller.actor(), self.event, self.target, is_yes);
         api.app.observe(caller.account(), Observation { detail: self.detail, ..seen });
     }
+}
+
+fn name_subject(about: Option<Principal>) -> String {
+    about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string())
 }
 
 fn name_place(on: Option<&Target>) -> String {

@@ -28,8 +28,7 @@ async fn a_condition_is_tried_saved_enforced_and_explained() {
         ("values", r#"{"action": {"amount": 700}}"#),
         ("step", "try"),
     ]);
-    form.submit(&mut ada).await.answers(422, "takes a number");
-    let form = form.with(&[("any-0.1.kind", "number")]);
+    form.clone().with(&[("any-0.1.value", "much")]).submit(&mut ada).await.answers(422, "takes a number");
     form.submit(&mut ada).await.says("Denied.").says("action.amount is 700").says("as a scope");
     stored().await.is(404);
 

@@ -146,6 +146,11 @@ async fn the_caller_needs_both_permissions_an_audience_and_a_safe_consistency() 
         assert!(!String::from_utf8_lossy(&error.body).contains("eyJ"));
     }
 
+    let mut batch = body.clone();
+    batch["evaluations"] = json!([{"subject": {"type": "access_token", "id": token}}, {}]);
+    let items = product.ask("evaluations", &batch).await.is(200).json["evaluations"].clone();
+    assert_eq!([&items[0]["context"]["error"]["status"], &items[1]["decision"]], [&json!(400), &json!(true)]);
+
     let mut native = question(&account.member(client, "sam").await.token, "write", "notes/1");
     native["subject"]["properties"]["audience"] = json!("conclave");
     assert_eq!(product.judge(&native).await, "granted");
@@ -163,6 +168,7 @@ async fn a_token_reaches_only_its_organization_whatever_its_owner_may_do() {
         ("notes/acme", ["granted", "wrong_organization"]),
         (&acme, ["granted", "wrong_organization"]),
         ("notes/globex", ["wrong_organization", "wrong_organization"]),
+        ("organization/acme", ["wrong_organization", "wrong_organization"]),
         ("notes/unregistered", ["wrong_organization", "granted"]),
         ("user/sam", ["wrong_organization", "granted"]),
     ] {
@@ -179,32 +185,47 @@ async fn a_token_reaches_only_its_organization_whatever_its_owner_may_do() {
 
     product.delete("/organizations/acme/members/carla").await;
     assert_eq!(product.judge(&question(&for_acme, "write", "notes/acme")).await, "invalid_token");
+    product.delete("/organizations/acme").await;
+    product.delete("/organizations/globex").await;
+    assert_eq!(product.judge(&question(&plain, "write", "notes/acme")).await, "wrong_organization");
 }
 
 #[tokio::test]
-async fn a_permission_that_is_a_scope_needs_that_scope() {
-    let product = Product::with_notes(json!({"open_scopes": ["notes:read", "notes:write"]})).await;
-    product.account.role(&product.client, "janitor", &["notes:purge"]).await;
+async fn once_a_kind_of_permission_has_scopes_each_needs_its_own() {
+    let product = Product::with_notes(json!({})).await;
+    product.account.role(&product.client, "janitor", &["notes:purge", "bin:empty"]).await;
     product.send("PUT", "/users/sam/roles/janitor", json!({})).await.is(200);
+    let set_scopes = async |scopes: Value| {
+        product
+            .send("PATCH", &format!("/clients/{}", product.application.id), json!({"scopes": scopes}))
+            .await
+            .is(200)
+    };
+    set_scopes(json!(["notes:read", "notes:write"])).await;
     let token = product.get_token("sam", &[("scope", "openid notes:read")]).await;
 
     for (action, required, expected) in [
         ("read", "", "granted"),
         ("write", "", "insufficient_scope"),
-        ("purge", "", "granted"),
-        ("purge", "openid notes:read", "granted"),
-        ("purge", "notes:purge", "insufficient_scope"),
+        ("purge", "", "insufficient_scope"),
+        ("share", "", "no_role"),
+        ("bin:empty", "openid notes:read", "granted"),
+        ("bin:empty", "bin:empty", "insufficient_scope"),
     ] {
         let mut body = question(&token, action, "notes/1");
         body["subject"]["properties"]["scope"] = json!(required);
         assert_eq!(product.judge(&body).await, expected, "{action} {required}");
     }
+
+    set_scopes(json!([])).await;
+    assert_ne!(product.judge(&question(&token, "write", "notes/1")).await, "granted");
 }
 
 #[tokio::test]
 async fn a_machine_is_held_to_its_scopes_and_its_key() {
     let product = Product::with_notes(json!({})).await;
-    product.account.service(&product.client, "job", &["editor"]).await;
+    product.account.role(&product.client, "all-notes", &["notes:*"]).await;
+    product.account.service(&product.client, "job", &["all-notes"]).await;
     let job = Application::of(&product.client, &product.account, json!({"service_account": "job"})).await;
     let key = Key::new();
     let path = format!("{}/token", job.issuer);

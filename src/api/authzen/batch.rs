@@ -10,7 +10,7 @@ use warp::http::StatusCode;
 use super::caller::Evaluator;
 use super::evaluation::{Outcome, TokenContext, decide, decide_one};
 use super::question::{Action, Entity, Parts, Resource, Subject};
-use super::subject::{Denial, FoundSubject};
+use super::subject::{Denial, FoundSubject, INCOMPLETE};
 use crate::call::Call;
 use crate::http::problem::Problem;
 use crate::properties::JsonProperties;
@@ -175,17 +175,19 @@ fn decide_items(
     let mut default_subject: Option<FoundSubject> = None;
     let mut outcomes = Vec::with_capacity(items.len());
     for item in items {
-        let outcome = match batch.complete(item) {
-            Ok(parts) => {
-                let find = || FoundSubject::find(api, call, signed, parts.subject);
-                let subject = match (&item.subject, &default_subject) {
-                    (Some(_), _) => find()?,
-                    (None, Some(known)) => known.clone(),
-                    (None, None) => default_subject.insert(find()?).clone(),
-                };
-                Ok(decide(api, signed, subject, parts)?)
-            }
-            Err(problem) => Err(problem),
+        let outcome = batch.complete(item).and_then(|parts| {
+            let find = || FoundSubject::find(api, call, signed, parts.subject);
+            let subject = match (&item.subject, &default_subject) {
+                (Some(_), _) => find()?,
+                (None, Some(known)) => known.clone(),
+                (None, None) => default_subject.insert(find()?).clone(),
+            };
+            decide(api, signed, subject, parts)
+        });
+        // An incomplete item fails alone. Any other error is one of the request.
+        let outcome = match outcome {
+            Err(problem) if problem.code() != INCOMPLETE => return Err(problem),
+            outcome => outcome,
         };
 
         let is_last = stop_at == Some(outcome.as_ref().is_ok_and(Outcome::is_allowed));
@@ -233,5 +235,5 @@ fn require_entity<'r>(entity: Option<&'r PartialEntity>, field: &str) -> Result<
 }
 
 fn missing(field: &str) -> Problem {
-    Problem::bad_request("invalid_request", format!("`{field}` is missing."))
+    Problem::bad_request(INCOMPLETE, format!("`{field}` is missing."))
 }

@@ -18,6 +18,8 @@ use crate::signed::Signed;
 
 /// The type of a subject whose ID is a token.
 const ACCESS_TOKEN: &str = "access_token";
+/// The code of an evaluation that lacks a field.
+pub(super) const INCOMPLETE: &str = "invalid_request";
 
 #[derive(Clone, Debug)]
 pub(crate) enum FoundSubject {
@@ -32,6 +34,7 @@ pub(crate) enum FoundSubject {
 struct TokenProperties {
     audience: String,
     jkt: Option<String>,
+    #[serde(alias = "scopes")]
     scope: Option<String>,
 }
 
@@ -82,7 +85,7 @@ impl FoundSubject {
         else {
             let rule = "An access token requires `subject.properties.audience`: the identifier of your API. `jkt` and `scope` \
                         are optional. All three are strings.";
-            return Err(Problem::bad_request("invalid_request", rule));
+            return Err(Problem::bad_request(INCOMPLETE, rule));
         };
         let check = TokenCheck {
             token: subject.id,

@@ -71,7 +71,7 @@ pub(super) struct ConditionSettings {
     /// 1 to 10 alternatives of 1 to 10 tests. One alternative must hold, with all its tests.
     #[schema(min_items = 1, max_items = 10)]
     any: Vec<Vec<ConditionTest>>,
-    /// `report_only` (the default) only counts what it would deny.
+    /// `report_only` only counts what it would deny, and is the default of a new condition. A `PUT` without it keeps the state.
     state: Option<PolicyStateText>,
 }
 
@@ -152,7 +152,13 @@ impl ConditionSettings {
         name: &str,
     ) -> Result<Condition, Rejection> {
         check_same_name(self.name.as_deref(), name)?;
-        self.to_fields(name).parse(&|group| resolve_group(rows, account, group))
+        let mut new = self.to_fields(name).parse(&|group| resolve_group(rows, account, group))?;
+
+        // A change of the tests must not lift the condition.
+        if let (None, Some(stored)) = (&self.state, condition::find(rows, account, &new.name)?) {
+            new.state = stored.value.state;
+        }
+        Ok(new)
     }
 }
 

@@ -9,9 +9,10 @@ use super::memberships::PrincipalView;
 use super::{Api, Call, Operation, route};
 use crate::app::permit::Check;
 use crate::app::read_budget::has_room;
+use crate::checked::Checked;
 use crate::domain::Permission;
 use crate::domain::decision::Facts;
-use crate::domain::workflow::Steps;
+use crate::domain::workflow::{self, Steps};
 use crate::fields::PermissionText;
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
@@ -106,15 +107,13 @@ async fn check(
     let steps = parse(&body.steps)?;
     let facts =
         Facts { rows: &signed.rows, account: signed.caller.account(), now: api.app.now(&signed.rows) };
-    let stop = match about {
-        Some(principal) => steps.stop(facts, &principal, &api.app.base_inputs(&signed.now))?,
-        None => steps.first(),
+    let workflow::Run { stopped_by, verdict } = match about {
+        Some(principal) => steps.run(facts, &principal, &api.app.base_inputs(&signed.now))?,
+        None => steps.run_of_nobody(),
     };
-    // As in a permission check, an unknown name is not recorded.
-    let whom = about.map_or_else(|| "nobody".to_owned(), |principal| principal.to_string());
-    let target = format!("{} for {whom}", steps.shown());
-    api.saw(call, signed.caller.asks(), "check.workflow", target, stop.is_none());
-    let run = Run { can_run: stop.is_none(), stopped_by: stop.map(ToString::to_string) };
+
+    let run = Run { can_run: stopped_by.is_none(), stopped_by: stopped_by.map(ToString::to_string) };
+    Checked::workflow(about, &steps).with_verdict(&verdict).record(api, call, &signed.caller, run.can_run);
     Ok(Shown::new(signed.rows.revision(), &run))
 }
 

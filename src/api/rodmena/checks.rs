@@ -10,6 +10,7 @@ use super::memberships::{MembershipView, NOT_KEY_BACKED, members_where, must_fit
 use super::permissions::PermissionView;
 use super::seen::Seen;
 use super::{Answer, Api, Call, Operation, names, route};
+use crate::domain::condition::report;
 use crate::domain::decision::{self, Facts, Inputs, Question};
 use crate::domain::{
     AccountId, Permission, Principal, Rejection, UserName, condition, effective, role, subject,
@@ -52,6 +53,9 @@ pub(super) struct Verdict {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     reason: Option<&'static str>,
+    /// For the audit log.
+    #[serde(skip)]
+    pub(super) failed_conditions: String,
 }
 
 impl Verdict {
@@ -64,10 +68,10 @@ impl Verdict {
         reader.ask(|rows, account| {
             let id = subject::id_of(user);
             if subject::is_barred(rows, account, id, reader.now)? {
-                return Ok(Self { has_permission: false, reason: Some(NOT_KEY_BACKED) });
+                return Ok(Self { reason: Some(NOT_KEY_BACKED), ..Self::default() });
             }
             let has_permission = ask(rows, account, &Principal::Subject(id))?;
-            Ok(Self { has_permission, reason: None })
+            Ok(Self { has_permission, ..Self::default() })
         })
     }
 
@@ -77,14 +81,19 @@ impl Verdict {
         user: &UserName,
         permission: &Permission,
     ) -> Result<Self, Problem> {
-        Self::about(reader, user, |rows, account, principal| {
-            holds(Facts { rows, account, now: reader.now }, principal, permission, &reader.inputs)
-        })
+        let mut failed_conditions = String::new();
+        let answer = Self::about(reader, user, |rows, account, principal| {
+            let question = Question { principal, permission, resource: None, inputs: &reader.inputs };
+            let verdict = decision::judge(Facts { rows, account, now: reader.now }, question)?;
+            failed_conditions = report::describe_failed(&verdict);
+            Ok(verdict.decision.is_allowed())
+        })?;
+        Ok(Self { failed_conditions, ..answer })
     }
 }
 
 /// Whether a user has a permission. An unknown user has none.
-pub(super) fn holds(
+fn holds(
     facts: Facts<'_>,
     principal: &Principal,
     permission: &Permission,
@@ -103,7 +112,7 @@ async fn has_permission(
     let (user, permission) = (names::user(user)?, names::permission(permission)?);
     let verdict = Verdict::on_permission(reader, &user, &permission)?;
     let seen = Seen::new("check.permission", format!("subject/{user} {permission}"));
-    api.seen(call, reader, seen.answered(verdict.has_permission));
+    api.seen(call, reader, seen.answered(verdict.has_permission).detailed(&verdict.failed_conditions));
     Ok(envelope(api, &reader.rows, &format!("Whether {user} has permission {permission}"), verdict))
 }
 

@@ -4,6 +4,8 @@
 use super::caller::{Reader, Written};
 use super::{Api, Call};
 use crate::domain::audit::Observation;
+use crate::domain::condition::report;
+use crate::domain::decision::Verdict;
 use crate::domain::{AccountId, Actor, ApiKeyId, SubjectId};
 
 /// A question, or an attempted write.
@@ -26,6 +28,11 @@ impl Seen {
     pub(super) fn answered(mut self, yes: bool) -> Self {
         self.success = yes;
         self
+    }
+
+    /// Sets the answer, and names the failed conditions.
+    pub(super) fn judged(self, verdict: &Verdict) -> Self {
+        self.answered(verdict.decision.is_allowed()).detailed(report::describe_failed(verdict))
     }
 
     /// Adds details, never a secret.

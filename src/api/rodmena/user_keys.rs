@@ -6,7 +6,7 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use super::caller::{Reader, Writer, Written};
-use super::checks::holds;
+use super::checks::Verdict;
 use super::envelope::{envelope, wraps};
 use super::memberships::name_of;
 use super::seen::Seen;
@@ -16,7 +16,6 @@ use crate::access::{Access, Authorized};
 use crate::app::holders::Absent;
 use crate::auth::client_key::is_subject_key;
 use crate::auth::token;
-use crate::domain::decision::Facts;
 use crate::domain::subject_key::{self, KeyFault, SubjectKey};
 use crate::domain::{
     Action, ApiKeyId, Label, Noun, Principal, Rejection, SecretHash, SubjectId, Timestamp, UserName, subject,
@@ -369,14 +368,15 @@ async fn check_permission(api: &Api, call: &Call, KeyChecker(reader): &KeyChecke
     let (checked, seen) = match found {
         Err(reason) => (Checked::Invalid(InvalidKey { valid: false, reason }), seen),
         Ok(good) => {
-            // The user has a valid key, so a strict account does not bar the user.
-            let principal = Principal::Subject(good.subject);
-            let has_permission = reader.ask(|rows, account| {
-                holds(Facts { rows, account, now: reader.now }, &principal, &permission, &reader.inputs)
-            })?;
+            let Verdict { has_permission, failed_conditions, .. } =
+                Verdict::on_permission(reader, &good.user, &permission)?;
             let user = good.user.into();
             let checked = CheckedKey { valid: true, user, key_id: good.key.id.to_string(), has_permission };
-            let detail = format!("{permission}: {}", if has_permission { "yes" } else { "no" });
+            let separator = if failed_conditions.is_empty() { "" } else { "; " };
+            let detail = format!(
+                "{permission}: {}{separator}{failed_conditions}",
+                if has_permission { "yes" } else { "no" }
+            );
             (Checked::Valid(checked), seen.detailed(detail))
         }
     };

@@ -79,7 +79,7 @@ async fn can_run_one(
     let (user, workflow) = (names::user(user)?, names::workflow(workflow)?);
     let verdict = Verdict::on_permission(reader, &user, &workflow)?;
     let seen = Seen::new("check.permission", format!("subject/{user} workflow:{workflow}"));
-    api.seen(call, reader, seen.answered(verdict.has_permission));
+    api.seen(call, reader, seen.answered(verdict.has_permission).detailed(&verdict.failed_conditions));
     Ok(envelope(api, &reader.rows, &format!("Whether {user} may run workflow {workflow}"), verdict))
 }
 
@@ -158,25 +158,21 @@ async fn can_run_all(api: &Api, call: &Call, Checker(reader): &Checker, user: &s
     let body: WorkflowSteps = call.json()?;
     let steps = body.parse()?;
     let id = subject::id_of(&user);
-    let run = match reader.account {
-        None => {
-            StepsVerdict { can_run: false, stopped_by: steps.first().map(ToString::to_string), reason: None }
-        }
+    let (run, is_barred) = match reader.account {
+        None => (steps.run_of_nobody(), false),
         Some(account) => {
+            let facts = Facts { rows: &reader.rows, account, now: reader.now };
             let is_barred = subject::is_barred(&reader.rows, account, id, reader.now)?;
-            let stop = steps.stop(
-                Facts { rows: &reader.rows, account, now: reader.now },
-                &Principal::Subject(id),
-                &reader.inputs,
-            )?;
-            StepsVerdict {
-                can_run: stop.is_none(),
-                stopped_by: stop.map(ToString::to_string),
-                reason: is_barred.then_some(NOT_KEY_BACKED),
-            }
+            (steps.run(facts, &Principal::Subject(id), &reader.inputs)?, is_barred)
         }
     };
+
     let seen = Seen::new("check.permission", format!("subject/{user} workflow:{}", steps.shown()));
-    api.seen(call, reader, seen.answered(run.can_run));
+    api.seen(call, reader, seen.judged(&run.verdict));
+    let run = StepsVerdict {
+        can_run: run.stopped_by.is_none(),
+        stopped_by: run.stopped_by.map(ToString::to_string),
+        reason: is_barred.then_some(NOT_KEY_BACKED),
+    };
     Ok(envelope(api, &reader.rows, &format!("Whether {user} may do every step"), run))
 }

@@ -80,13 +80,13 @@ impl ConditionForm {
 
     /// Each alternative has spare rows, and the last one has only those.
     fn with_spare_rows(&self) -> Vec<Vec<TestRow>> {
-        let spare_alternative = (self.alternatives.len() < MAX_ALTERNATIVES).then(Vec::new);
+        let count = (self.alternatives.len() + 1).clamp(2, MAX_ALTERNATIVES);
         let fill = |mut rows: Vec<TestRow>| {
             let wanted = (rows.len() + 1).clamp(2, MAX_TESTS).max(rows.len());
             rows.resize_with(wanted, TestRow::default);
             rows
         };
-        self.alternatives.iter().cloned().chain(spare_alternative).map(fill).collect()
+        self.alternatives.iter().cloned().chain(std::iter::repeat(Vec::new())).take(count).map(fill).collect()
     }
 
     /// `None` after an error, which the form then has.

@@ -19,8 +19,12 @@ pub(super) struct TestRow {
 }
 
 /// The type is chosen and never guessed: a mistyped path would be a text that differs from everything.
-const KINDS: [(&str, &str); 4] =
-    [("text", "the text"), ("number", "the number"), ("other", "the value of"), ("json", "the JSON")];
+const KINDS: [(&str, &str); 4] = [
+    ("text", "the text"),
+    ("number", "the number"),
+    ("other", "the value of"),
+    ("json", "true, false or JSON"),
+];
 
 impl TestRow {
     /// The alternatives of a submitted form, without blank and removed rows.
@@ -53,8 +57,8 @@ impl TestRow {
         let plain = write_plainly(&serde_json::from_str(json).unwrap_or_default());
         let is_exact =
             |row: &Self| !row.value.contains(char::is_control) && row.to_fields().as_ref() == Ok(test);
-        let candidates = [with("text", plain.clone()), with("number", plain)];
-        candidates.into_iter().find(is_exact).unwrap_or_else(|| with("json", json.clone()))
+        let kind = if json.trim_start_matches('[').starts_with('"') { "text" } else { "number" };
+        Some(with(kind, plain)).filter(is_exact).unwrap_or_else(|| with("json", json.clone()))
     }
 
     pub(super) fn to_fields(&self) -> Result<TestFields, Rejection> {
@@ -120,7 +124,10 @@ impl TestRow {
         if matches!(self.op.as_str(), "in" | "not_in") {
             return self.value.split(',').filter(|item| !item.trim().is_empty()).map(parse_item).collect();
         }
-        parse_item(&self.value)
+        // No text that looks like a number can be ordered, so this is no guess.
+        let is_ordering = matches!(self.op.as_str(), "lt" | "le" | "gt" | "ge");
+        let number = self.value.trim().parse().ok().filter(|_| is_ordering);
+        number.map_or_else(|| parse_item(&self.value), |number| Ok(Value::Number(number)))
     }
 }
 

@@ -5,12 +5,20 @@
 
 use std::collections::BTreeSet;
 
-use crate::decision::{self, Facts, Inputs, Question};
+use crate::decision::{self, Decision, Facts, Inputs, Question, Verdict};
 use crate::{AccountId, Permission, Principal, Read, Rejection, effective, role, subject};
 
 /// The steps of a workflow, in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Steps(Vec<Permission>);
+
+/// How far a principal gets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Run<'s> {
+    pub stopped_by: Option<&'s Permission>,
+    /// Of that step. Without one, it has the failed report-only conditions of all steps.
+    pub verdict: Verdict,
+}
 
 /// The principals who can do every step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,11 +49,6 @@ impl Steps {
         Ok(Self(permissions))
     }
 
-    /// The first step.
-    pub fn first(&self) -> Option<&Permission> {
-        self.0.first()
-    }
-
     /// Checks the number of steps. Callers can use it before they parse the steps.
     pub fn may_be(count: usize) -> Result<(), Rejection> {
         if (1..=Self::MAX).contains(&count) {
@@ -71,26 +74,36 @@ impl Steps {
         text
     }
 
-    /// The first step that the principal may not do, if there is one. A disabled or deleted principal is
-    /// stopped at the first step.
-    pub fn stop(
+    /// Finds the first step that the principal may not do. A disabled or deleted principal is stopped at the first.
+    pub fn run(
         &self,
         facts: Facts<'_>,
         principal: &Principal,
         inputs: &Inputs,
-    ) -> Result<Option<&Permission>, Rejection> {
+    ) -> Result<Run<'_>, Rejection> {
         if let Principal::Subject(id) = principal
             && subject::is_barred(facts.rows, facts.account, *id, facts.now)?
         {
-            return Ok(self.first());
+            return Ok(self.run_of_nobody());
         }
+
+        let mut reported = BTreeSet::new();
         for step in &self.0 {
-            let question = Question { principal, permission: step, resource: None, inputs };
-            if !decision::decide(facts, question)?.is_allowed() {
-                return Ok(Some(step));
+            let verdict =
+                decision::judge(facts, Question { principal, permission: step, resource: None, inputs })?;
+            if !verdict.decision.is_allowed() {
+                return Ok(Run { stopped_by: Some(step), verdict });
             }
+            reported.extend(verdict.failed);
         }
-        Ok(None)
+        Ok(Run {
+            stopped_by: None,
+            verdict: Verdict { decision: Decision::Granted, failed: Vec::from_iter(reported) },
+        })
+    }
+
+    pub fn run_of_nobody(&self) -> Run<'_> {
+        Run { stopped_by: self.0.first(), verdict: Decision::Inactive.into() }
     }
 
     /// The principals who can do every step, at most [`MAX_RUNNERS`]. The root user, who may do everything
@@ -107,7 +120,7 @@ impl Steps {
             if !has_room() {
                 return Ok(Runners { is_cut: true, ..runners });
             }
-            if self.stop(facts, principal, inputs)?.is_some() {
+            if self.run(facts, principal, inputs)?.stopped_by.is_some() {
                 continue;
             }
             if runners.principals.len() == MAX_RUNNERS {

@@ -115,6 +115,11 @@ pub fn has_any(rows: &dyn Read, account: AccountId) -> bool {
     count(rows, account, 1) > 0
 }
 
+/// Whether the account has or had one. Otherwise, resources of the type `organization` are those of its applications.
+pub(crate) fn is_in_use(rows: &dyn Read, account: AccountId) -> bool {
+    has_any(rows, account) || tables::RETIRED_SLUG.count(rows, account, &[], 1) > 0
+}
+
 /// The number of organizations, counted up to `limit`.
 pub fn count(rows: &dyn Read, account: AccountId, limit: usize) -> usize {
     tables::ORGANIZATION.count(rows, account, &[], limit)

@@ -274,12 +274,12 @@ impl Rule for ImportCommand {
         match self {
             Self::Start { .. } | Self::Stop { .. } => spec(level::IMPORTS, Callers::SignedIn),
             Self::Step { records, .. } if records.iter().any(Record::names_organization_or_condition) => {
-                spec(level::ORGANIZATIONS, Callers::System).unaudited()
+                spec(level::ORGANIZATIONS.max(level::CONDITIONS), Callers::System).unaudited()
             }
             Self::DetailedStep { records, .. }
                 if records.iter().any(|one| one.record.names_organization_or_condition()) =>
             {
-                spec(level::ORGANIZATIONS, Callers::System).unaudited()
+                spec(level::ORGANIZATIONS.max(level::CONDITIONS), Callers::System).unaudited()
             }
             Self::Step { records, .. } if records.iter().any(Record::names_entry) => {
                 spec(level::DIRECTORY_IMPORTS, Callers::System).unaudited()

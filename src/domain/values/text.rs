@@ -226,7 +226,7 @@ impl Permission {
     }
 
     /// Whether one of the two covers the other.
-    pub fn overlaps(&self, other: &Self) -> bool {
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
         self.covers(&other.0) || other.covers(&self.0)
     }
 

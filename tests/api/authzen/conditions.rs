@@ -74,9 +74,7 @@ async fn every_route_that_answers_obeys_conditions_and_lists_mark_them() {
     let steps = json!(["record:read", "record:write"]);
     let run = pdp.manage("POST", "/workflows/check", json!({"user": "bob", "steps": steps})).await.is(200);
     assert_eq!(run.json["stopped_by"], "record:write");
-    assert!(
-        pdp.manage("POST", "/workflows/who-can", json!({"steps": steps})).await.is(200).items().is_empty()
-    );
+    assert!(pdp.manage("POST", "/workflows/who", json!({"steps": steps})).await.is(200).items().is_empty());
     assert!(pdp.read("/who-can?permission=record:write").await.items().is_empty());
     assert_eq!(pdp.read("/check?permission=record:write").await.json["allowed"], false, "the root user");
 
@@ -107,7 +105,8 @@ async fn a_report_counts_checks_and_the_audit_log_has_no_values() {
 
     pdp.set_condition("small", json!([[is_small()]]), "enforced").await.is(200);
     assert_eq!(pdp.ask("evaluation", &large).await.json["decision"], false);
-    wait_for_count(1).await;
+    pdp.manage("POST", "/workflows/check", json!({"steps": ["record:write"]})).await.is(200);
+    wait_for_count(2).await;
     let checks = pdp.read("/audit?trail=checks").await.json.to_string();
     assert!(checks.contains("failed condition: small") && !checks.contains("987654321"), "{checks}");
     let changes = pdp.read("/audit?action=condition.update").await.json.to_string();
@@ -160,7 +159,9 @@ async fn changes_require_managing_all_roles_and_a_named_network_requires_the_sam
     pdp.manage("PUT", "/networks/office", json!({"ranges": ["203.0.113.0/24"]})).await.is(201);
     let in_office = json!([[{"path": "context.ip", "op": "in_network", "value": "office"}]]);
     let stored = pdp.set_condition("office", in_office, "enforced").await.is(201).json;
-    pdp.manage("PUT", "/conditions/office", stored).await.is(200);
+    pdp.manage("PUT", "/conditions/office", stored.clone()).await.is(200);
+    let without_state = json!({"permissions": ["record:*"], "any": stored["any"]});
+    assert_eq!(pdp.manage("PUT", "/conditions/office", without_state).await.json["state"], "enforced");
     pdp.account.ask(&pdp.world, 0, "DELETE", "/networks/office").await.says(409, "network_in_use");
 
     pdp.create_role("role-writer", &["iam:roles:write"]).await;
@@ -174,6 +175,16 @@ async fn changes_require_managing_all_roles_and_a_named_network_requires_the_sam
     let wider = json!({"ranges": ["198.51.100.0/24"]});
     pdp.world.put(0, pdp.account.at("/networks/office")).by(&manager).json(&wider).await.is(403);
     pdp.world.put(0, pdp.account.at("/networks/home")).by(&manager).json(&wider).await.is(201);
+
+    pdp.create_role("supervisor", &[]).await;
+    pdp.create_role("assigner", &["iam:roles:assign"]).await;
+    let assigner = pdp.account.user(&pdp.world, "ada", &["assigner"]).await.token;
+    let assign = async |user: &str| {
+        pdp.world.put(0, pdp.account.at(&format!("/users/{user}/roles/supervisor"))).by(&assigner).await
+    };
+    assign("bob").await.is(200);
+    pdp.set_condition("supervised", json!([[{"role": "supervisor"}]]), "enforced").await.is(201);
+    assign("ada").await.is(403);
 
     let unknown =
         pdp.set_condition("bad", json!([[is_live(), {"role": "nobody"}]]), "enforced").await.is(400);

@@ -67,7 +67,12 @@ impl<'n> ConditionNarrator<'n> {
         let values: Vec<_> =
             shown.iter().map(|(path, value)| format!("{path} is {}", shorten(value))).collect();
         let but = if values.is_empty() { String::new() } else { format!(", but {}", values.join(" and ")) };
-        Ok(format!("It requires that {required}{but}."))
+        let hint = if failed.has_wrong_type() && !values.is_empty() {
+            " The type or the format differs, and nothing is converted."
+        } else {
+            ""
+        };
+        Ok(format!("It requires that {required}{but}.{hint}"))
     }
 
     /// One sentence about the first enforced condition that has failed.

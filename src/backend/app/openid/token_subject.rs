@@ -9,14 +9,14 @@ use crate::app::caller::BadToken;
 use crate::app::terms::scopes_of;
 use crate::app::{AUDIENCE, App, Failure};
 use crate::domain::decision::TokenFacts;
+use crate::domain::openid::api_access;
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::client_case::ClientCase;
 use crate::domain::openid::keycloak::clients_behind;
 use crate::domain::openid::session as client_session;
-use crate::domain::openid::{api_access, resource};
 use crate::domain::organization::access;
 use crate::domain::session::TokenProfile;
-use crate::domain::{AccountId, Label, Permission, Principal, Rejection};
+use crate::domain::{AccountId, Permission, Principal, Rejection};
 
 /// A token, and what the API that received it expects of it.
 pub struct TokenCheck<'t> {
@@ -94,7 +94,7 @@ impl App {
             client: Some(claims.client_id.clone()),
             organization: confinement.or(access::of_session(view, account, claims.sid)?),
             is_confined: confinement.is_some(),
-            scopes: scopes.split(' ').filter_map(|scope| Permission::parse(scope).ok()).collect(),
+            scopes: parse_scopes(&scopes),
             scoped: list_scoped(view, account, &good, check.audience)?,
             lacks_required_scope: check.lacks_scope(&scopes),
         };
@@ -159,21 +159,28 @@ impl TokenCheck<'_> {
     }
 }
 
-/// The permissions that the token could have had as scopes. Without the scope, its holder was not meant to use them.
+/// See [`TokenFacts::scoped`]. A machine can request each of its permissions as a scope.
 fn list_scoped(
     view: &View,
     account: AccountId,
     good: &GoodToken,
     audience: &str,
 ) -> Result<Vec<Permission>, Failure> {
-    let apis = Vec::from_iter(Label::parse(audience));
-    let mut scoped = resource::list_scopes(view, account, &apis)?;
+    let mut scoped = parse_scopes(&good.claims.scope);
 
-    if let Ok(id) = ClientId::parse(&good.claims.client_id) {
-        scoped.extend(client::find(view, account, &id)?.into_iter().flat_map(|row| row.value.scopes));
+    let mut clients = clients_behind(view, account, audience)?;
+    clients.extend(ClientId::parse(&good.claims.client_id));
+    for id in &clients {
+        let found = client::find(view, account, id)?.map(|row| row.value);
+        scoped.extend(found.into_iter().flat_map(|one| one.scopes.into_iter().chain(one.open_scopes)));
     }
+
     if let principal @ Principal::Service(_) = &good.live.session.principal {
         scoped.extend(scopes_of(view, account, principal)?);
     }
     Ok(scoped)
+}
+
+fn parse_scopes(text: &str) -> Vec<Permission> {
+    text.split(' ').filter_map(|scope| Permission::parse(scope).ok()).collect()
 }

@@ -18,6 +18,7 @@ use super::{Me, permission};
 use crate::access_policy::index::exempts_from_administration;
 use crate::access_request::eligibility::GuardWalk;
 use crate::binding::{self, Grantee};
+use crate::condition::index::{self, Named};
 use crate::delegation::{self, Manages};
 use crate::group::{self, nested};
 use crate::openid::api_access;
@@ -115,7 +116,16 @@ impl Me<'_> {
             self.delegate(&manages)?;
         }
 
-        if is_managed || has_it_all || !self.is_strict()? {
+        if is_managed || has_it_all {
+            return Ok(());
+        }
+        // Such a role gives access even without a permission of its own.
+        if Named::Role(name).exists(self.rows, self.account) {
+            return Err(Rejection::Forbidden(format!(
+                "having or managing the role `{name}`, which a condition tests for"
+            )));
+        }
+        if !self.is_strict()? {
             return Ok(());
         }
         Err(Rejection::Forbidden(format!("having or managing the role `{name}` (`strict_delegation`)")))
@@ -373,9 +383,7 @@ impl Me<'_> {
             return Err(Rejection::Forbidden(needed.to_owned()));
         }
         if !attributes.is_empty()
-            && crate::condition::index::list_attributes(rows, account)?
-                .iter()
-                .any(|key| attributes.member(key).is_some())
+            && index::list_attributes(rows, account)?.iter().any(|key| attributes.member(key).is_some())
         {
             let needed = "managing all roles and groups, for a user with an attribute that a condition reads (`strict_delegation`)";
             return Err(Rejection::Forbidden(needed.to_owned()));

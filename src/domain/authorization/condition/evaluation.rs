@@ -1,7 +1,5 @@
 //! Evaluates conditions for one question. Only [`crate::decision`] calls this.
 
-use std::net::IpAddr;
-
 use super::{Condition, Operand, Path, PathSource, Test, Value};
 use crate::access_policy::{NetworkName, network};
 use crate::decision::{Case, Properties, subject};
@@ -48,6 +46,25 @@ impl ConditionResult {
 }
 
 impl FailedTest {
+    /// Whether it has failed for the type or the format of a value, such as `"5"` for `5`.
+    pub fn has_wrong_type(&self) -> bool {
+        let mut values = self.values.iter().map(|(_, value)| value.clone());
+        let Some(value) = values.next().flatten() else { return false };
+
+        match &self.test {
+            Test::Compare(_, comparison, operand) => {
+                let other = if let Operand::Constant(json) = operand {
+                    Value::of_json(json)
+                } else {
+                    values.next().flatten()
+                };
+                other.is_some_and(|other| !value.fits(*comparison, &other))
+            }
+            Test::InNetwork(..) => value.address().is_none(),
+            Test::Absent(_) | Test::Role(_) | Test::Group(_) | Test::Deleted(_) => false,
+        }
+    }
+
     /// The first of its paths without a value.
     pub fn missing_path(&self) -> Option<&Path> {
         self.values.iter().find_map(|(path, value)| value.is_none().then_some(path))
@@ -60,6 +77,8 @@ impl<'e> Evaluator<'e> {
     }
 
     pub(crate) fn holds(&mut self, condition: &Condition) -> Result<bool, Rejection> {
+        // To decode a test takes about as long as to read a row.
+        self.charge(condition.tests().count() * BYTES_PER_ROW);
         for tests in &condition.any {
             if self.find_failed(tests)?.is_none() {
                 return Ok(true);
@@ -117,14 +136,10 @@ impl<'e> Evaluator<'e> {
     }
 
     fn is_in_network(&mut self, path: &Path, name: &NetworkName) -> Result<bool, Rejection> {
-        let value = self.read(path)?;
-        let Some(address) = value.as_ref().and_then(Value::text).and_then(|text| text.parse::<IpAddr>().ok())
-        else {
-            return Ok(false);
-        };
+        let Some(address) = self.read(path)?.as_ref().and_then(Value::address) else { return Ok(false) };
 
         let found = network::find(self.case.facts.rows, self.case.facts.account, name)?;
-        Ok(found.is_some_and(|row| row.value.contains(address.to_canonical())))
+        Ok(found.is_some_and(|row| row.value.contains(address)))
     }
 
     fn is_in_group(&mut self, group: GroupId) -> Result<bool, Rejection> {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Comparison, Condition, ConditionName, MAX_ITEMS, Operand, Path, PathSource, Test, Value, place};
 use crate::access_policy::{NetworkName, PolicyState};
-use crate::{GroupId, Label, Permission, Rejection, RoleName};
+use crate::{GroupId, Label, Permission, Rejection, RoleName, Timestamp};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConditionFields {
@@ -169,33 +169,66 @@ fn check_constant<'c>(comparison: Comparison, constant: &'c Value<'_>) -> Result
     } else if comparison.is_ordering() {
         (constant.order(constant).is_some(), "a number, or an RFC 3339 time such as 2030-01-31T12:00:00Z")
     } else {
-        (constant.equals(constant).is_some(), "a string, a number or a boolean")
+        (constant.equals(constant).is_some(), "a string, a boolean, or a number of at most 64 bits")
     };
 
     let invalid = || Rejection::invalid("value", &format!("`{}` takes {rule}", comparison.name()));
     fits.then(|| constant.json()).ok_or_else(invalid)
 }
 
-/// The same for `now`, and for a list that one of Conclave's own values would have to be.
+/// The same for Conclave's own values, whose types are known.
 fn check_own_values(path: &Path, comparison: Comparison, operand: &Operand) -> Result<(), Rejection> {
-    let is_now = |path: &Path| path.source() == Some(PathSource::Now);
-    let is_own = |path: &Path| Path::OWN.iter().any(|(own, _)| *own == path.as_str());
+    let unfit = |field: &str, own: &Path| {
+        let fitting = match own.source() {
+            Some(PathSource::Now) => {
+                "is a time: compare it with an RFC 3339 time, by `lt`, `le`, `gt` or `ge`"
+            }
+            Some(PathSource::TokenAuthTime) => {
+                "is a time: compare it with an RFC 3339 time, or with seconds since 1970"
+            }
+            _ => "is a string: compare it with strings, by `eq`, `ne`, `in` or `not_in`",
+        };
+        Err(Rejection::invalid(field, &format!("`{own}` {fitting}")))
+    };
 
+    let own = sample_own_value(path);
+    if own.as_ref().is_some_and(|own| !own.fits(choose_single(comparison), own)) {
+        return unfit("op", path);
+    }
     match operand {
-        Operand::Other(other) if comparison.takes_list() && is_own(other) => Err(Rejection::invalid(
-            "other",
-            &format!("must be the list, which `{other}` is not: swap it with `path`"),
-        )),
-        Operand::Constant(json) if is_now(path) && !json.starts_with('"') => Err(Rejection::invalid(
-            "value",
-            "`now` is compared with an RFC 3339 time such as 2030-01-31T12:00:00Z",
-        )),
-        _ if !comparison.is_ordering()
-            && (is_now(path) || matches!(operand, Operand::Other(other) if is_now(other))) =>
-        {
-            Err(Rejection::invalid("op", "`now` takes `lt`, `le`, `gt` or `ge`"))
+        Operand::Constant(json) => match own.zip(Value::of_json(json)) {
+            Some((own, constant)) if !own.fits(comparison, &constant) => unfit("value", path),
+            Some(_) | None => Ok(()),
+        },
+        Operand::Other(other) => match sample_own_value(other) {
+            Some(_) if comparison.takes_list() => Err(Rejection::invalid(
+                "other",
+                &format!("must be the list, which `{other}` is not: swap it with `path`"),
+            )),
+            Some(own) if !own.fits(comparison, &own) => unfit("op", other),
+            Some(_) | None => Ok(()),
+        },
+    }
+}
+
+/// What a comparison does with each item of a list.
+const fn choose_single(comparison: Comparison) -> Comparison {
+    if comparison.takes_list() { Comparison::Equal } else { comparison }
+}
+
+fn sample_own_value(path: &Path) -> Option<Value<'static>> {
+    match path.source()? {
+        PathSource::Now => Some(Value::Now(Timestamp(0))),
+        PathSource::TokenAuthTime => Some(Value::AuthTime(0)),
+        PathSource::SubjectId
+        | PathSource::SubjectEmail
+        | PathSource::ResourceId
+        | PathSource::TokenAcr
+        | PathSource::TokenClient
+        | PathSource::TokenOrganization => Some(Value::of_text("")),
+        PathSource::Subject(_) | PathSource::Resource(_) | PathSource::Action(_) | PathSource::Context(_) => {
+            None
         }
-        Operand::Other(_) | Operand::Constant(_) => Ok(()),
     }
 }
 

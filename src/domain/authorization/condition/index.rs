@@ -48,17 +48,20 @@ impl Named<'_> {
         read(rows, account, &self.key())
     }
 
+    /// Whether a key begins like this one. With an empty text, that is any key of its kind.
     fn starts_any(self, rows: &dyn Read, account: AccountId) -> bool {
         tables::CONDITION_INDEX.count(rows, account, &self.key(), 1) > 0
     }
 
-    /// The rest of each key that begins like this one.
-    fn list_endings(self, rows: &dyn Read, account: AccountId) -> Result<Vec<String>, Rejection> {
-        let prefix = self.key();
-        let page = tables::CONDITION_INDEX.scan(rows, account, &prefix, None, usize::MAX)?;
-        let ending =
-            |key: &[u8]| String::from_utf8_lossy(key.get(prefix.len()..).unwrap_or_default()).into_owned();
-        Ok(page.iter().map(|(key, _)| ending(key)).collect())
+    /// The texts of those keys, with their conditions.
+    fn list_starting(
+        self,
+        rows: &dyn Read,
+        account: AccountId,
+    ) -> Result<Vec<(String, BTreeSet<ConditionName>)>, Rejection> {
+        let page = tables::CONDITION_INDEX.scan(rows, account, &self.key(), None, usize::MAX)?;
+        let read_text = |key: &[u8]| String::from_utf8_lossy(key.get(1..).unwrap_or_default()).into_owned();
+        Ok(page.into_iter().map(|(key, row)| (read_text(&key), row.value)).collect())
     }
 }
 
@@ -113,7 +116,7 @@ pub fn list_naming_network(
 
 /// The attributes of users that any condition reads.
 pub(crate) fn list_attributes(rows: &dyn Read, account: AccountId) -> Result<Vec<String>, Rejection> {
-    Named::Attribute("").list_endings(rows, account)
+    Ok(Named::Attribute("").list_starting(rows, account)?.into_iter().map(|(key, _)| key).collect())
 }
 
 /// An account without conditions pays one lookup.
@@ -127,27 +130,45 @@ pub(super) fn list_overlapping(
     }
 
     let mut names = list_above(rows, account, permission.as_str())?;
-    for narrower in list_narrower(rows, account, permission)? {
-        names.extend(Named::Permission(&narrower).list_conditions(rows, account)?);
-    }
+    names.extend(list_narrower(rows, account, permission)?.into_iter().flat_map(|(_, naming)| naming));
     Ok(names)
 }
 
-/// Rejects a stored condition if too many cover one of its permissions.
+/// Rejects a stored condition if too many cover one of its permissions. It reads each key below its wildcards once.
 pub(super) fn check_coverage(
     rows: &dyn Read,
     account: AccountId,
     condition: &Condition,
 ) -> Result<(), Rejection> {
-    for own in &condition.permissions {
-        for permission in list_narrower(rows, account, own)?.into_iter().chain([own.to_string()]) {
-            if list_above(rows, account, &permission)?.len() > MAX_PER_PERMISSION {
-                let what = format!("conditions for `{permission}`");
-                return Err(Rejection::LimitReached { what, limit: MAX_PER_PERMISSION as u64 });
-            }
+    let all = &condition.permissions;
+    for own in all.iter().filter(|own| !all.iter().any(|other| other != *own && other.covers(own.as_str()))) {
+        let above = list_above(rows, account, own.as_str())?;
+        check_count(own, &above)?;
+
+        // The wildcards that cover the current permission, each with all its conditions. A wildcard precedes what it covers.
+        let mut open = vec![(own.clone(), above)];
+        let mut narrower = list_narrower(rows, account, own)?;
+        narrower.sort_by_cached_key(|(one, _)| {
+            one.as_str().strip_suffix('*').map_or_else(|| format!("{one} "), str::to_owned)
+        });
+        for (permission, mut names) in narrower {
+            while open.pop_if(|(wider, _)| !wider.covers(permission.as_str())).is_some() {}
+            names.extend(open.last().into_iter().flat_map(|(_, wider)| wider.iter().cloned()));
+            check_count(&permission, &names)?;
+            open.push((permission, names));
         }
     }
     Ok(())
+}
+
+fn check_count(permission: &Permission, covering: &BTreeSet<ConditionName>) -> Result<(), Rejection> {
+    if covering.len() <= MAX_PER_PERMISSION {
+        return Ok(());
+    }
+    Err(Rejection::LimitReached {
+        what: format!("conditions for `{permission}`"),
+        limit: MAX_PER_PERMISSION as u64,
+    })
 }
 
 /// Must follow each change of a condition.
@@ -190,15 +211,15 @@ fn list_above(
     Ok(names)
 }
 
-/// The permissions of conditions that a wildcard covers.
+/// The permissions that a wildcard covers, each with the conditions that name it.
 fn list_narrower(
     rows: &dyn Read,
     account: AccountId,
     permission: &Permission,
-) -> Result<Vec<String>, Rejection> {
+) -> Result<Vec<(Permission, BTreeSet<ConditionName>)>, Rejection> {
     let Some(head) = permission.as_str().strip_suffix('*') else { return Ok(Vec::new()) };
-    let endings = Named::Permission(head).list_endings(rows, account)?;
-    Ok(endings.iter().map(|ending| format!("{head}{ending}")).collect())
+    let found = Named::Permission(head).list_starting(rows, account)?;
+    found.into_iter().map(|(text, names)| Ok((Permission::parse(&text)?, names))).collect()
 }
 
 fn list_keys(condition: &Condition) -> BTreeSet<Vec<u8>> {

@@ -80,11 +80,12 @@ impl Path {
         if let Some(own) = Self::OWN.iter().map(|(own, _)| *own).find(is_above) {
             return invalid(&format!("`{own}` is a string, and has no keys"));
         }
-        // A request has its properties under this key, so the mistake is a common one. It would deny everybody.
-        if let Some((root, key)) =
-            text.split_once(".properties.").filter(|(root, _)| !root.contains('.') && *root != "context")
+        // Requests and resources have their values under these keys, so the mistake is a common one.
+        if let [root, wrapper @ ("properties" | "attributes"), key] =
+            text.splitn(3, '.').collect::<Vec<_>>().as_slice()
+            && *root != "context"
         {
-            return invalid(&format!("leave out `properties`: write `{root}.{key}`"));
+            return invalid(&format!("leave out `{wrapper}`: write `{root}.{key}`"));
         }
         Ok(path)
     }

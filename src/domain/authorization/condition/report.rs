@@ -31,6 +31,7 @@ const KEPT_DAYS: u64 = 7;
 const KEPT_CHECKS: usize = 20;
 const DAY_MS: u64 = 86_400_000;
 
+// `apply` reads these texts, so a change of them needs a feature level.
 const DENIED: &str = "failed condition: ";
 const REPORTED: &str = "failed report-only condition: ";
 
@@ -71,8 +72,8 @@ pub fn describe_failed(Verdict { decision, failed }: &Verdict) -> String {
 
 /// Counts a new record of the trail of checks, if it names conditions that still exist.
 pub(crate) fn note(context: &mut Context<'_>, record: &AuditRecord) -> Result<(), Rejection> {
-    let names = record.detail.strip_prefix(DENIED).or_else(|| record.detail.strip_prefix(REPORTED));
-    let Some(names) =
+    let names = record.detail.split_once(DENIED).or_else(|| record.detail.split_once(REPORTED));
+    let Some((_, names)) =
         names.filter(|_| record.action.starts_with("check.") && context.level >= level::CONDITIONS)
     else {
         return Ok(());

@@ -242,6 +242,7 @@ fn nothing_is_converted_and_a_missing_value_fails() {
         (json!({"a": 1}), "ne", json!({"a": 2}), false),
         (json!(9_007_199_254_740_993_u64), "eq", json!(9_007_199_254_740_992.0), false),
         (json!(u64::MAX), "gt", json!(u64::MAX - 1), true),
+        (json!(2.885_783_652_930_602e22), "eq", json!(2.885_783_652_930_602e22), false),
         (json!(500), "le", json!(500), true),
         (json!(500.01), "le", json!(500), false),
         (json!(-3), "gt", json!(-3.5), true),
@@ -383,6 +384,11 @@ fn bad_input_is_rejected_with_its_field() {
         (json!({"path": "context.a", "op": "not_in", "value": []}), "value"),
         (json!({"path": "context.a", "op": "in", "value": [1, "1"]}), "value"),
         (json!({"path": "context.a", "op": "in", "value": Vec::from_iter(0..=MAX_ITEMS)}), "value"),
+        (json!({"path": "resource.attributes.status", "op": "absent"}), "path"),
+        (json!({"path": "context.a", "op": "eq", "value": 2.9e22}), "value"),
+        (json!({"path": "resource.id", "op": "in", "value": [1]}), "value"),
+        (json!({"path": "token.acr", "op": "ge", "value": 2}), "op"),
+        (json!({"path": "context.a", "op": "lt", "other": "subject.id"}), "op"),
         (json!({"path": "now", "op": "lt", "value": 1_800_000_000}), "value"),
         (json!({"path": "now", "op": "ne", "other": "context.a"}), "op"),
         (json!({"path": "context.a", "op": "in_network", "value": "home"}), "value"),
@@ -427,6 +433,23 @@ fn wildcards_count_toward_the_limit_of_one_permission() {
     assert_eq!(world.try_set("c0", "record:* record:write", &any), Ok(Reply::Changed(true)));
     assert_eq!(world.try_set("last", "record:read", &any), Ok(Reply::Done));
     assert!(is_limit(world.try_set("one-more", "folder:read", &any)));
+}
+
+#[test]
+fn nested_wildcards_add_up_and_their_siblings_do_not() {
+    let mut world = World::new();
+    let any = json!([[{"path": "context.a", "op": "absent"}]]);
+    let mut set = |number: usize, covered: &str| world.try_set(&format!("c{number}"), covered, &any).is_ok();
+    for number in 0..10 {
+        assert!(set(number, "a:b:* a:c:*") && set(10 + number, "a:b-c a:d:e"));
+    }
+    for number in 20..29 {
+        assert!(set(number, "a:c: a:d:*"));
+    }
+
+    assert!(set(29, "a:* a:b:* a:c:*"));
+    assert!(!set(30, "a:*") && !set(30, "a:c:*") && !set(30, "a:d:*"));
+    assert!(set(30, "a:b:*"));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! Attributes, properties and constants are all compact JSON from one serializer. So they are read in place, and two strings are
 //! equal if their texts are.
 
+use core::net::IpAddr;
 use std::borrow::Cow;
 use std::cmp::Ordering;
 
@@ -61,6 +62,10 @@ impl<'v> Value<'v> {
         unquote(self.json())
     }
 
+    pub(super) fn address(&self) -> Option<IpAddr> {
+        self.text()?.parse::<IpAddr>().ok().map(|address| address.to_canonical())
+    }
+
     pub(super) fn list(&self) -> Option<Vec<Value<'_>>> {
         let json = Some(self.json()).filter(|json| json.starts_with('['))?;
         Some(items(json).into_iter().map(|item| Value::Json(Cow::Borrowed(item))).collect())
@@ -87,6 +92,14 @@ impl<'v> Value<'v> {
         }
     }
 
+    /// Whether the comparison could hold for values of these types.
+    pub(super) fn fits(&self, comparison: Comparison, other: &Value<'_>) -> bool {
+        if comparison.takes_list() {
+            return other.list().is_some_and(|list| list.iter().all(|item| self.equals(item).is_some()));
+        }
+        if comparison.is_ordering() { self.order(other).is_some() } else { self.equals(other).is_some() }
+    }
+
     /// `None` unless both are strings, numbers or booleans.
     pub(super) fn equals(&self, other: &Value<'_>) -> Option<bool> {
         let (own, others) = (self.json(), other.json());
@@ -94,7 +107,8 @@ impl<'v> Value<'v> {
         if are_both(|json| json.starts_with('"')) || are_both(|json| matches!(json, "true" | "false")) {
             return Some(own == others);
         }
-        self.number()?.order(other.number()?).map(Ordering::is_eq)
+        let exact = |value: &Value<'_>| value.number().filter(|number| !number.is_rounded());
+        exact(self)?.order(exact(other)?).map(Ordering::is_eq)
     }
 
     /// `None` unless both are numbers or times.
@@ -124,6 +138,11 @@ impl<'v> Value<'v> {
 }
 
 impl Number {
+    /// The JSON parser makes floats of integers beyond 64 bits, so such IDs would equal their neighbours.
+    fn is_rounded(self) -> bool {
+        matches!(self, Self::Float(float) if float.abs() >= 2.0_f64.powi(63))
+    }
+
     /// Exact also for 64-bit IDs, which a conversion to a float would round to their neighbours.
     #[expect(clippy::cast_possible_truncation, reason = "the cast saturates far beyond the integers of JSON")]
     fn order(self, other: Self) -> Option<Ordering> {

@@ -1,4 +1,4 @@
-//! The three steps of a decision about an active principal: the limits of its token, its roles, and the conditions.
+//! The steps of a decision about an active principal: the limits of its token, its roles, and the conditions.
 
 use std::borrow::Cow;
 
@@ -29,14 +29,17 @@ impl<'c> Case<'c> {
     }
 
     pub(super) fn judge(&self) -> Result<Verdict, Rejection> {
-        if let Some(denial) =
-            self.question.inputs.token.as_ref().and_then(|token| self.find_token_denial(token))
-        {
-            return Ok(denial.into());
+        let token = self.question.inputs.token.as_deref();
+        if token.is_some_and(|token| !self.is_in_reach(token)) {
+            return Ok(Decision::WrongOrganization.into());
         }
         let by_roles = self.decide_by_roles()?;
         if !by_roles.is_allowed() {
             return Ok(by_roles.into());
+        }
+        // After the roles, because a scope goes with its role.
+        if token.is_some_and(|token| !token.has_scope_for(self.question.permission)) {
+            return Ok(Decision::InsufficientScope.into());
         }
 
         let mut evaluator = Evaluator::new(self);
@@ -118,20 +121,16 @@ impl<'c> Case<'c> {
         Ok(Cow::Owned(within))
     }
 
-    fn find_token_denial(&self, token: &TokenFacts) -> Option<Decision> {
-        let Facts { rows, account, .. } = self.facts;
-        let mut above = self.reach.targets.iter().filter_map(organization::id_in);
-
-        let is_in_reach = match token.organization {
-            Some(own) => above.any(|id| id == own),
-            // Any organization may be among the ancestors that were not read.
-            None if self.reach.has_too_many_ancestors => !organization::has_any(rows, account),
-            None => !above.any(|id| organization::exists(rows, account, id)),
-        };
-        if !is_in_reach {
-            return Some(Decision::WrongOrganization);
+    fn is_in_reach(&self, token: &TokenFacts) -> bool {
+        let mut targets = self.reach.targets.iter();
+        if let Some(own) = token.organization {
+            return targets.any(|on| organization::id_in(on) == Some(own));
         }
-        (!token.has_scope_for(self.question.permission)).then_some(Decision::InsufficientScope)
+
+        // It need not exist: it may be deleted, named by its slug, or among the ancestors that were not read.
+        let may_be_in_one = self.reach.has_too_many_ancestors
+            || targets.any(|on| on.is_single() && on.kind() == Some(organization::RESOURCE_TYPE));
+        !(may_be_in_one && organization::is_in_use(self.facts.rows, self.facts.account))
     }
 
     fn list_conditions(&self) -> Result<Vec<Condition>, Rejection> {

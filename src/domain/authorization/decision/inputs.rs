@@ -34,12 +34,13 @@ pub struct TokenFacts {
     pub auth_time: Option<u64>,
     pub client: Option<String>,
     pub organization: Option<GroupId>,
-    /// Whether the session comes from the organization's provider, which can get a token for any linked user. Then only roles on and
-    /// below the organization count, and no group.
+    /// Whether the session comes from the organization's provider, which can get a token for any linked user. Then only
+    /// bindings on and below the organization count, and no test for a group holds.
     pub is_confined: bool,
     /// The scopes that it has now.
     pub scopes: Vec<Permission>,
-    /// The permissions that it reaches only with their scope.
+    /// Scopes that it has, had or could have had. If `notes:read` is one, each permission of `notes` needs its scope: otherwise a
+    /// token for reading could write, and removing a scope from an application would widen its tokens.
     pub scoped: Vec<Permission>,
     /// Whether it lacks a scope that the request demands.
     pub lacks_required_scope: bool,
@@ -87,8 +88,13 @@ impl std::fmt::Debug for Properties {
 
 impl TokenFacts {
     pub(super) fn has_scope_for(&self, permission: &Permission) -> bool {
-        let overlaps = |one: &Permission| one.overlaps(permission);
+        let is_scoped = self.scoped.iter().any(|one| find_family(one) == find_family(permission));
         let is_granted = || self.scopes.iter().any(|scope| scope.covers(permission.as_str()));
-        !self.lacks_required_scope && (!self.scoped.iter().any(overlaps) || is_granted())
+        !self.lacks_required_scope && (!is_scoped || is_granted())
     }
+}
+
+/// The text before the first separator.
+fn find_family(permission: &Permission) -> Option<&str> {
+    permission.as_str().split([':', '.', '/']).next()
 }

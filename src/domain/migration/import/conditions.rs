@@ -45,24 +45,28 @@ impl Step<'_> {
     fn parse_condition(
         &self,
         fields: &ConditionFields,
-        unknown: &mut Vec<Label>,
+        unknown: &mut Vec<String>,
     ) -> Result<Condition, Rejection> {
         let find_group = |name: &str| Label::parse(name).map_or(Ok(None), |name| self.group_named(&name));
 
+        let is_known = |test: &Test| {
+            Ok::<_, Rejection>(
+                recoverable(test.check_names(self.context.rows, self.context.account))?.is_ok(),
+            )
+        };
+
         fields.parse_with(|given| {
-            let test = match (&given.group, recoverable(given.parse(&find_group))?) {
-                (_, Ok(test))
-                    if recoverable(test.check_names(self.context.rows, self.context.account))?.is_ok() =>
-                {
+            let lacks_group = given.group.as_deref().map(find_group).transpose()? == Some(None);
+            if !lacks_group {
+                let test = given.parse(&find_group)?;
+                if is_known(&test)? {
                     return Ok(test);
                 }
-                (None, Err(rejection)) => return Err(rejection),
-                (Some(_), Err(_)) | (_, Ok(_)) => name_unknown(given)?,
-            };
-            if let Test::Deleted(what) = &test {
-                unknown.push(what.clone());
             }
-            Ok(test)
+
+            let (kind, name) = name_reference(given);
+            unknown.push(format!("{kind} {name}"));
+            Test::deleted(kind, name)
         })
     }
 
@@ -72,11 +76,12 @@ impl Step<'_> {
     }
 }
 
-fn name_unknown(test: &TestFields) -> Result<Test, Rejection> {
+/// The kind and the name of what the test refers to.
+fn name_reference(test: &TestFields) -> (&'static str, &str) {
     match (&test.role, &test.group) {
-        (Some(name), _) => Test::deleted("role", name),
-        (None, Some(name)) => Test::deleted("group", name),
-        (None, None) => Test::deleted("network", test.value.as_deref().unwrap_or_default().trim_matches('"')),
+        (Some(name), _) => ("role", name),
+        (None, Some(name)) => ("group", name),
+        (None, None) => ("network", test.value.as_deref().unwrap_or_default().trim_matches('"')),
     }
 }
 

@@ -68,19 +68,6 @@ pub fn offered_scopes(
     Ok(scopes)
 }
 
-/// The open scopes of these resources, and the `scopes` of their clients that are only APIs, whether these offer them or not.
-pub fn list_scopes(
-    rows: &dyn Read,
-    account: AccountId,
-    resources: &[Label],
-) -> Result<Vec<Permission>, Rejection> {
-    list_common_scopes(rows, account, resources, |api| {
-        let is_only_api = !api.scopes.is_empty()
-            && has_offer(&api, &Options { withholds_scopes: false, ..options::of(rows, account, &api.id)? });
-        Ok(api.scopes.into_iter().filter(|_| is_only_api).chain(api.open_scopes).collect())
-    })
-}
-
 /// Whether only `withhold_scopes` keeps dynamic clients from getting the `scopes` of this client.
 pub fn withholds_offer(rows: &dyn Read, account: AccountId, client: &Client) -> Result<bool, Rejection> {
     if client.scopes.is_empty() || client.resources.is_empty() {

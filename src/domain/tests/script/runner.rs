@@ -418,7 +418,8 @@ impl Runner {
             "stopped" => {
                 let principal = Principal::Subject(subject::id_of(&name()));
                 let steps = words.steps(2);
-                let stop = steps.stop(Facts { rows, account, now: at }, &principal, &no_inputs()).unwrap();
+                let stop =
+                    steps.run(Facts { rows, account, now: at }, &principal, &no_inputs()).unwrap().stopped_by;
                 stop.map_or("nowhere".to_owned(), ToString::to_string)
             }
             "runners" => {

@@ -68,12 +68,13 @@ class Verifier:
         action: str,
         resource: tuple[str, str],
         *,
-        properties: Mapping[str, object] | None = None,
+        action_properties: Mapping[str, object] | None = None,
+        resource_properties: Mapping[str, object] | None = None,
         context: Mapping[str, object] | None = None,
     ) -> Claims:
         """Like `verify`, and asks Conclave in one request whether the token may perform the action on the resource now.
 
-        `resource` is a type and an ID. Conditions read its `properties`, and the `context`. Also raises
+        `resource` is a type and an ID. Conditions read the properties and the `context`. Also raises
         `ForbiddenError` (403). The client needs `iam:checks:read` and `iam:tokens:introspect`.
         """
         if self._profile == "keystone":
@@ -83,8 +84,8 @@ class Verifier:
         response = self.client.evaluate(
             {
                 "subject": {"type": "access_token", "id": token.strip(), "properties": {"audience": self._audience}},
-                "action": {"name": action},
-                "resource": {"type": resource[0], "id": str(resource[1]), "properties": dict(properties or {})},
+                "action": {"name": action, "properties": dict(action_properties or {})},
+                "resource": {"type": resource[0], "id": str(resource[1]), "properties": dict(resource_properties or {})},
                 "context": dict(context or {}),
             }
         )

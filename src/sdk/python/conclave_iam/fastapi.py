@@ -4,6 +4,7 @@ from collections.abc import Awaitable, Callable
 from typing import Annotated
 
 from fastapi import Depends, FastAPI, Request
+from fastapi.encoders import jsonable_encoder
 from fastapi.responses import JSONResponse
 from fastapi.security import HTTPBearer
 
@@ -97,7 +98,7 @@ def require_permission(permission: str, *, resource: tuple[str, str] | None = No
     """
 
     def dependency(request: Request, caller: Annotated[Caller, Depends(_caller)]) -> Principal:
-        return caller.permit(permission, resource, request.path_params)
+        return caller.permit(permission, resource, _read_path(request))
 
     return dependency
 
@@ -110,9 +111,23 @@ def require_access(action: str, resource: tuple[str, str]) -> Callable[..., Prin
     """
 
     def dependency(request: Request, caller: Annotated[Caller, Depends(_caller)]) -> Principal:
-        return caller.authorize(action, resource, request.path_params)
+        return caller.authorize(action, resource, _read_path(request))
 
     return dependency
+
+
+def _read_path(request: Request) -> dict[str, object]:
+    """The path parameters as the route gets them. Otherwise `042` would reach the record 42 without its conditions."""
+    values = dict(request.path_params)
+    dependants = [request.scope["route"].dependant]
+    for dependant in dependants:
+        dependants.extend(dependant.dependencies)
+        for field in dependant.path_params:
+            # FastAPI itself rejects an invalid one.
+            value, errors = field.validate(request.path_params.get(field.alias))
+            if not errors and not isinstance(value, str):
+                values[field.alias] = jsonable_encoder(value)
+    return values
 
 
 def _claims_if(rule: Rule) -> Callable[..., Awaitable[Claims]]:

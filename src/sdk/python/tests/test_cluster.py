@@ -172,6 +172,25 @@ def test_one_request_checks_token_permission_and_conditions(admin, framework):
     assert [send("access", one).status_code for one in (token, "", "a.b.c")] == [401, 401, 401]
 
 
+def test_fastapi_checks_the_id_that_its_route_gets(admin):
+    from fastapi import Depends, FastAPI
+    from fastapi.testclient import TestClient
+
+    from conclave_iam.fastapi import init_app, require_access
+
+    app, token = FastAPI(), mara_signs_in(admin)
+    init_app(app, Verifier(admin, audience="conclave"))
+    tests = [{"path": "resource.id", "op": "ne", "value": "8"}]
+    admin.set_condition("not-8", {"permissions": ["order:read"], "any": [tests], "state": "enforced"})
+
+    @app.get("/{order}", dependencies=[Depends(require_access("read", ("order", "order")))])
+    def read(order: int):
+        return order
+
+    client = TestClient(app, headers={"authorization": f"Bearer {token}"})
+    assert [client.get(f"/{order}").status_code for order in ("7", "8", "08", "8.0", "x")] == [200, 403, 403, 403, 422]
+
+
 def test_a_verifier_follows_an_emergency_key_rotation(admin):
     admin.update_settings({"status_lists": True})
     verifier, old = Verifier(admin, audience="conclave", require_status=True), mara_signs_in(admin)

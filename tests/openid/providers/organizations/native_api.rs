@@ -81,7 +81,8 @@ async fn a_check_of_a_token_from_its_provider_counts_no_role_or_group_of_the_acc
     let customer = start().await;
     let product = &customer.product;
     product.add_notes(json!({"organizations": "optional"})).await;
-    product.set_member("acme", "carla", "viewer").await;
+    let as_viewer = json!({"roles": ["viewer"], "administrator": true});
+    product.send("PUT", "/organizations/acme/members/carla", as_viewer).await.is(200);
     customer.link_and_visit("carla").await;
     product.send("PUT", "/users/carla/roles/editor", json!({})).await.is(200);
     let on_all_notes = json!({"principal": "users/carla", "role": "editor", "on": "notes/*"});

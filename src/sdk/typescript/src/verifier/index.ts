@@ -2,7 +2,7 @@
 
 import type { Client } from "../client.js";
 import { ForbiddenError, InvalidTokenError, missingField, RevokedTokenError } from "../errors.js";
-import type { AuthzenResource } from "../generated/types.js";
+import type { AuthzenAction, AuthzenResource } from "../generated/types.js";
 import { isV1Token, KeySet, readHeader } from "./keys.js";
 import { type StatusClaim, StatusLists } from "./status.js";
 
@@ -119,13 +119,14 @@ export class Verifier {
    */
   async authorize(
     token: string,
-    action: string,
+    action: string | AuthzenAction,
     resource: AuthzenResource,
     context: Record<string, unknown> = {},
   ): Promise<Claims> {
     const claims = await this.verify(token);
     const subject = { type: "access_token", id: token, properties: { audience: this.audience } };
-    const response = await this.client.evaluate({ subject, action: { name: action }, resource, context });
+    const named = typeof action === "string" ? { name: action } : action;
+    const response = await this.client.evaluate({ subject, action: named, resource, context });
     if (response?.decision === true) return claims;
 
     const { reason, error } = response?.context ?? {};
