@@ -42,7 +42,8 @@
 # bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
 #
 # decisions compares AuthZEN evaluations with those of OPA's server, which micromamba installs from conda-forge. Its large
-# account has BINDINGS (1000000), RESOURCES (100000) and USERS (100000). For a quick trial, also of a development build:
+# account has BINDINGS (1000000), RESOURCES (100000) and USERS (100000). PARTS selects among the comparisons that
+# scripts/bench/decisions.py lists. For a quick trial, also of a development build:
 #
 #   BIN=FILE SPAN=1 ROUNDS=1 BINDINGS=2000 RESOURCES=1000 USERS=1000 scripts/bench.sh decisions
 #

@@ -24,6 +24,8 @@ FIGURES = {
     "decisions": {
         "AuthZEN evaluations, one node": ("one node", OPA),
         "the same on the leader of three": ("three nodes, leader", OPA),
+        "with five conditions": ("5 conditions", "{ratio} × the rate without"),
+        "with an access token as the subject": ("token as subject", "{ratio} × introspection and a check"),
         "among 1,000,000 bindings and 100,000 resources": ("many bindings: p99", "p99 {p99_ms} ms, {ratio} × that among 1,000"),
         "resource search, first 200 among 100,000 records": ("resource search", VALUE)},
     "writes": {
