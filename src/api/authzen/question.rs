@@ -4,6 +4,7 @@
 
 use conclave_cluster::state::View;
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use utoipa::ToSchema;
 
 use super::subject::FoundSubject;
@@ -12,6 +13,7 @@ use crate::domain::binding::Target;
 use crate::domain::decision::search::SubjectKind;
 use crate::domain::decision::{Inputs, Properties};
 use crate::domain::{Permission, Rejection};
+use crate::native::conditions::ConditionSettings;
 use crate::properties::JsonProperties;
 
 /// Whether a subject may perform an action on a resource.
@@ -27,6 +29,11 @@ pub(crate) struct Evaluation {
     #[serde(default)]
     #[schema(value_type = Option<Object>)]
     pub context: JsonProperties,
+    /// A draft, which only `explain` reads. It counts as enforced, and replaces the stored condition with its `name`. It
+    /// requires the permissions to read the users, resources, groups and networks that it tests.
+    #[serde(default, rename = "condition")]
+    #[schema(value_type = Option<ConditionSettings>)]
+    _draft: IgnoredAny,
 }
 
 /// A user, a service account, or the owner of an access token.

@@ -62,7 +62,7 @@ pub(super) struct ConditionView {
 /// The permissions and tests of a condition.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct ConditionSettings {
+pub(crate) struct ConditionSettings {
     /// The name in the path, so that a response can be sent back. It cannot be changed.
     pub(super) name: Option<String>,
     /// The permissions that it restricts. They may end in `*`, and cannot be administrative.

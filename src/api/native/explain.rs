@@ -12,7 +12,7 @@ use super::conditions::{ConditionSettings, ConditionTest};
 use super::{Api, Call, Operation, resolve_group, route};
 use crate::app::checks::{ConditionNarrator, Explained};
 use crate::app::permit::{Check, ReadRoles};
-use crate::authzen::question::{Action, Evaluation, Resource, Subject};
+use crate::authzen::question::{Evaluation, Subject};
 use crate::authzen::subject::FoundSubject;
 use crate::checked::Checked;
 use crate::domain::Rejection;
@@ -24,7 +24,6 @@ use crate::domain::effective::Grant;
 use crate::fields::Rfc3339;
 use crate::handler::{Json, Shown};
 use crate::http::problem::Problem;
-use crate::properties::JsonProperties;
 use crate::signed::{Reader, Signed};
 
 pub(super) fn operations() -> Vec<Operation> {
@@ -44,22 +43,9 @@ pub(super) fn operations() -> Vec<Operation> {
     ]
 }
 
-/// An AuthZEN evaluation, and a condition to try.
-#[derive(Deserialize, ToSchema)]
-#[schema(as = ExplainedEvaluation)]
-struct ExplainRequest {
-    /// The user, service account or access token that the question is about.
-    subject: Subject,
-    /// What the subject wants to do.
-    action: Action,
-    /// What the subject wants to access.
-    resource: Resource,
-    /// The circumstances of the request, which conditions read as `context.KEY`. They are not logged.
-    #[serde(default)]
-    #[schema(value_type = Option<Object>)]
-    context: JsonProperties,
-    /// A draft. It counts as enforced, and replaces the stored condition with its `name`. It requires the permissions to read
-    /// the users, resources, groups and networks that it tests.
+/// The member of an [`Evaluation`] that only an explanation reads.
+#[derive(Deserialize)]
+struct Draft {
     condition: Option<ConditionSettings>,
 }
 
@@ -108,7 +94,7 @@ struct FailedTestView {
     alternative: usize,
     /// Its position in that alternative, from 0.
     position: usize,
-    /// The test.
+    /// The test that has failed, as the condition has it.
     test: ConditionTest,
     /// Whether a value that it compares is missing or `null`.
     missing: bool,
@@ -283,15 +269,15 @@ async fn explain(
     by: Reader<Check>,
     api: &Api,
     call: &Call,
-    body: Json<'_, ExplainRequest>,
+    body: Json<'_, Evaluation>,
 ) -> Result<Shown<ExplanationView>, Problem> {
     let Reader { signed, permit } = &by;
     signed.caller.authorize::<ReadRoles>(&signed.now, &signed.rows)?;
 
     let rows = permit.rows();
     let account = permit.account();
-    let ExplainRequest { subject, action, resource, context, condition } = body.parse()?;
-    let evaluation = Evaluation { subject, action, resource, context };
+    let evaluation = body.parse()?;
+    let Draft { condition } = call.json()?;
     let (permission, resource) = evaluation.resource.parse_access(&evaluation.action)?;
     let draft = condition.map(|settings| parse_draft(signed, &settings)).transpose()?;
     let parts = evaluation.parts();

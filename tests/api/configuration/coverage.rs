@@ -60,7 +60,7 @@ const OTHERS: &[(&str, &[&str])] = &[
 ];
 
 /// No export has these fields, so `everything.json` cannot. Other tests cover them.
-const NOT_IN_SAMPLE: [&str; 16] = [
+const NOT_IN_SAMPLE: [&str; 17] = [
     "sms.account_sid",
     "sms.api_key_sid",
     "sms.auth_token",
@@ -71,6 +71,7 @@ const NOT_IN_SAMPLE: [&str; 16] = [
     "service_accounts.adopt",
     "service_accounts.resource_bindings",
     "clients.adopt",
+    "conditions.adopt",
     "access_policies.adopt",
     "openid.mcp",
     "identity_providers.ca_certificates",

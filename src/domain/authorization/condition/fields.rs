@@ -147,7 +147,8 @@ impl TestFields {
             (Some(constant), _) => Operand::Constant(check_constant(comparison, &constant)?.to_owned()),
             (None, Some(other)) => Operand::Other(other),
             (None, None) => {
-                let rule = "a comparison needs `value` or `other`; use `absent` for a missing value or null";
+                let rule =
+                    "a comparison needs `value` or `other`; `absent` tests for a missing value or null";
                 return Err(Rejection::invalid("value", rule));
             }
         };

@@ -30,8 +30,8 @@ class AsyncClient(AsyncBaseClient):
     async def delete_network(self, network: str, **options: Unpack[ConditionalOptions]) -> None:
         """Deletes a network.
 
-        It requires the same as a change. The status is 409 `network_in_use` while a policy names it. Permission:
-        `iam:settings:write`.
+        It requires the same as a change. The status is 409 `network_in_use` while a policy or a condition names
+        it. Permission: `iam:settings:write`.
 
         `network`: The network's name: 1 to 64 letters, digits and `_ - .`.
         """
@@ -184,7 +184,8 @@ class AsyncClient(AsyncBaseClient):
 
         You must manage all roles and groups, and have recent MFA. If a policy with `administration` names the
         network, you also need `*`, and the status is 409 `would_lock_out` if this request would lose its rights.
-        Application sessions that no longer satisfy a policy end at once. Permission: `iam:settings:write`.
+        Application sessions that no longer satisfy a policy end at once. If a condition names the network, you
+        also need `iam:roles:write`. Permission: `iam:settings:write`.
 
         `network`: The network's name: 1 to 64 letters, digits and `_ - .`.
         """
@@ -1518,7 +1519,7 @@ class AsyncClient(AsyncBaseClient):
     async def evaluate(self, body: types.Evaluation, **options: Unpack[ReadOptions]) -> types.EvaluationDecision:
         """Decides whether a subject may perform an action on a resource.
 
-        A denial has the status 200, also for an unknown subject or an invalid name. Permission:
+        A denial has the status 200, also for an unknown subject, an invalid token or an invalid name. Permission:
         `iam:checks:read`, except for requests about yourself.
         """
         call = Call("POST", "/access/v1/evaluation", ReadOptions, options, json=body)
@@ -1581,7 +1582,7 @@ class AsyncClient(AsyncBaseClient):
     async def search_subjects(self, body: types.SubjectSearch, **options: Unpack[ReadOptions]) -> types.SearchResults:
         """Lists the subjects that may perform an action on a resource.
 
-        The root user is listed too. Permission: `iam:checks:read`.
+        The root user is listed too, unless a condition excludes it. Permission: `iam:checks:read`.
         """
         call = Call("POST", "/access/v1/search/subject", ReadOptions, options, json=body)
         return cast("types.SearchResults", await self._json(call))
@@ -1732,8 +1733,8 @@ class AsyncClient(AsyncBaseClient):
     async def who_can(self, *, permission: str, **options: Unpack[ReadOptions]) -> types.Holders:
         """Lists who has a permission, and by which role.
 
-        At most 1000 entries. Roles on resources, and the root user, who may do everything, are not listed.
-        Permission: `iam:checks:read`.
+        At most 1000 entries. Roles on resources, and the root user, who needs no role, are not listed. Conditions
+        count as in a check without a resource. Permission: `iam:checks:read`.
 
         `permission`: The permission, such as `orders:read`.
         """
@@ -2989,6 +2990,86 @@ class AsyncClient(AsyncBaseClient):
             json=body,
         )
         return cast("types.TenantToken", await self._json(call))
+
+    async def delete_condition(self, condition: str, **options: Unpack[ConditionalOptions]) -> None:
+        """Deletes a condition.
+
+        It requires the same as a change. Permission: `iam:roles:write`.
+
+        `condition`: The condition's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "DELETE",
+            "/v1/accounts/{account}/conditions/{condition}",
+            ConditionalOptions,
+            options,
+            path_values={"condition": condition},
+        )
+        await self._send(call)
+
+    async def get_condition(self, condition: str, **options: Unpack[ReadOptions]) -> types.Condition:
+        """Shows a condition.
+
+        Permission: `iam:roles:read`.
+
+        `condition`: The condition's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/conditions/{condition}",
+            ReadOptions,
+            options,
+            path_values={"condition": condition},
+        )
+        return cast("types.Condition", await self._json(call))
+
+    async def get_condition_report(self, condition: str, **options: Unpack[ReadOptions]) -> types.ConditionReport:
+        """Shows the checks that a condition has denied, or would have.
+
+        It covers the last 7 days, since the condition's last change. Searches and explanations do not count.
+        Permission: `iam:roles:read`.
+
+        `condition`: The condition's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "GET",
+            "/v1/accounts/{account}/conditions/{condition}/report",
+            ReadOptions,
+            options,
+            path_values={"condition": condition},
+        )
+        return cast("types.ConditionReport", await self._json(call))
+
+    async def list_conditions(self, **options: Unpack[ReadOptions]) -> types.ConditionPage:
+        """Lists the conditions.
+
+        They are ordered by name. There are at most 500, in one page. Permission: `iam:roles:read`.
+        """
+        call = Call("GET", "/v1/accounts/{account}/conditions", ReadOptions, options)
+        return cast("types.ConditionPage", await self._json(call))
+
+    async def set_condition(
+        self,
+        condition: str,
+        body: types.ConditionSettings,
+        **options: Unpack[ConditionalOptions],
+    ) -> types.Condition:
+        """Creates or replaces a condition.
+
+        You must manage all roles and groups, and have recent MFA. It holds on every node before the response.
+        Permission: `iam:roles:write`.
+
+        `condition`: The condition's name: 1 to 64 letters, digits and `_ - .`.
+        """
+        call = Call(
+            "PUT",
+            "/v1/accounts/{account}/conditions/{condition}",
+            ConditionalOptions,
+            options,
+            path_values={"condition": condition},
+            json=body,
+        )
+        return cast("types.Condition", await self._json(call))
 
     async def apply_config(self, body: types.ConfigRequest, **options: Unpack[WriteOptions]) -> types.AppliedConfig:
         """Applies a configuration atomically.

@@ -59,6 +59,8 @@ class AccessEntry(TypedDict):
 
     assurance: NotRequired[str]
     """For an application that the caller may read: the `assurance` that its access rule requires of a sign-in."""
+    conditional: NotRequired[bool]
+    """Only for a role with a permission that holds under a condition."""
     eligible: NotRequired[bool]
     """Only if each listed path requires that the user activates a group first."""
     expires_at: NotRequired[str]
@@ -482,6 +484,8 @@ class AccessReviewItem(TypedDict):
     """Whether the caller can decide it now."""
     comment: NotRequired[str]
     """The reviewer's comment."""
+    conditional: NotRequired[bool]
+    """Only if the grant now gives a permission that holds under a condition."""
     decided_at: NotRequired[str]
     """When it was decided (RFC 3339)."""
     decided_by: NotRequired[AccessParty]
@@ -669,13 +673,13 @@ class ActionSearch(TypedDict):
     """Which actions a subject may perform on a resource."""
 
     context: NotRequired[dict[str, Any] | None]
-    """The circumstances of the request. They do not affect the results, and are not logged."""
+    """The circumstances of the request, which conditions read as `context.KEY`. They are not logged."""
     page: NotRequired[SearchPageRequest | None]
     """Which results to return. The default is the first 100."""
     resource: AuthzenResource
     """What the subject may access."""
     subject: AuthzenSubject
-    """The user or service account that the search is about."""
+    """The user, service account or access token that the search is about."""
 
 
 class ActionSearchResult(TypedDict):
@@ -684,6 +688,8 @@ class ActionSearchResult(TypedDict):
 
 
 class ActionSearchResults(TypedDict):
+    context: NotRequired[EvaluationItemContext]
+    """Only if the subject is an invalid access token."""
     page: SearchPage
     """Whether more results follow."""
     results: list[ActionSearchResult]
@@ -1020,7 +1026,7 @@ class AuthzenAction(TypedDict):
     name: str
     """A permission. A single word is an action on the resource's type: `read` on a `record` means `record:read`."""
     properties: NotRequired[dict[str, Any] | None]
-    """Its parameters. They do not affect the decision, and are not logged."""
+    """Its parameters, which conditions read as `action.KEY`. They are not logged."""
 
 
 class AuthzenResource(TypedDict):
@@ -1029,20 +1035,27 @@ class AuthzenResource(TypedDict):
     id: str
     """Its ID: 1 to 256 bytes."""
     properties: NotRequired[dict[str, Any] | None]
-    """Its attributes. They do not affect the decision, and are not logged."""
+    """What conditions read as `resource.KEY`, unless the resource is registered with that attribute. They are not
+    logged.
+    """
     type: str
     """Its type, such as `record`. For the type `user`, only roles on `*` count."""
 
 
 class AuthzenSubject(TypedDict):
-    """A user or a service account."""
+    """A user, a service account, or the owner of an access token."""
 
     id: str
-    """Its ID, legacy ID, client ID, name or email address. `me` is not the caller."""
+    """Its ID, legacy ID, client ID, name or email address, or the token. `me` is not the caller."""
     properties: NotRequired[dict[str, Any] | None]
-    """Its attributes. They do not affect the decision, and are not logged."""
+    """What conditions read as `subject.KEY`, unless the user has that attribute. They are not logged. An access
+    token requires `audience`. Its `jkt` is the thumbprint of the DPoP key that you have verified, and its `scope`
+    has scopes to require.
+    """
     type: str
-    """`user`, `service_account`, or `identity` for the `sub` of any token."""
+    """`user`, `service_account`, `identity` for the `sub` of any token, or `access_token`. The last also requires
+    `iam:tokens:introspect`.
+    """
 
 
 class BackupGap(TypedDict):
@@ -1219,10 +1232,14 @@ class Check(TypedDict):
     An empty name matches no user, so the check fails.
     """
 
+    context: NotRequired[dict[str, Any] | None]
+    """The circumstances of the request, which conditions read as `context.KEY`. They are not logged."""
     permission: str
     """The permission, such as `orders:read`. With a `resource`, a single word is an action on its type: `read` on a
     `record` means `record:read`.
     """
+    properties: NotRequired[CheckedProperties | None]
+    """Values for conditions. They are not logged."""
     resource: NotRequired[CheckedResource | None]
     """The resource. Roles on it, on its ancestors and on their types count. Without it, only roles on `*` count."""
     service_account: NotRequired[str | None]
@@ -1236,13 +1253,24 @@ class CheckBatch(TypedDict):
     """The checks: at most 200."""
 
 
+class CheckedProperties(TypedDict):
+    """The properties of the subject and the action. Those of the resource are in `resource`."""
+
+    action: NotRequired[dict[str, Any] | None]
+    """What conditions read as `action.KEY`."""
+    subject: NotRequired[dict[str, Any] | None]
+    """What conditions read as `subject.KEY`, unless the user has that attribute."""
+
+
 class CheckedResource(TypedDict):
     """A resource of an application. It needs no registration."""
 
     id: str
     """Its ID: 1 to 256 bytes."""
     properties: NotRequired[dict[str, Any] | None]
-    """Its attributes. They do not affect the result, and are not logged."""
+    """What conditions read as `resource.KEY`, unless the resource is registered with that attribute. They are not
+    logged.
+    """
     type: str
     """Its type, such as `record`."""
 
@@ -1841,6 +1869,78 @@ class CompletedSignInRequest(TypedDict):
     """Where the browser continues."""
 
 
+class Condition(TypedDict):
+    """When some permissions hold. It only restricts what roles grant."""
+
+    any: list[list[ConditionTest]]
+    """The alternatives. One of them must hold, with all its tests."""
+    name: str
+    """Its name, which cannot be changed."""
+    permissions: list[str]
+    """The permissions that it restricts, sorted."""
+    state: str
+    """`enforced`, or `report_only` if it only counts what it would deny."""
+
+
+class ConditionPage(TypedDict):
+    """A page of a list."""
+
+    items: list[Condition]
+    """The items on this page."""
+    next: NotRequired[str]
+    """The cursor of the next page; missing on the last."""
+
+
+class ConditionReport(TypedDict):
+    """The checks that a condition has denied, or would have."""
+
+    count: int
+    """Their number."""
+    recent: list[ReportedCheck]
+    """The last 20 different ones, newest first. Empty without `iam:audit:read`."""
+
+
+class ConditionSettings(TypedDict):
+    """The permissions and tests of a condition."""
+
+    any: list[list[ConditionTest]]
+    """1 to 10 alternatives of 1 to 10 tests. One alternative must hold, with all its tests."""
+    name: NotRequired[str | None]
+    """The name in the path, so that a response can be sent back. It cannot be changed."""
+    permissions: list[str]
+    """The permissions that it restricts. They may end in `*`, and cannot be administrative."""
+    state: NotRequired[Literal["report_only", "enforced"] | None]
+    """`report_only` only counts what it would deny, and is the default of a new condition. A `PUT` without it keeps
+    the state.
+    """
+
+
+class ConditionTest(TypedDict):
+    """A test has `path` and `op`, or `role`, or `group`. A missing value, `null` or another type fails it, also for
+    `ne` and `not_in`.
+    """
+
+    deleted: NotRequired[str | None]
+    """What the test named until that was deleted, such as `role editor`. Such a test never holds."""
+    group: NotRequired[str | None]
+    """The ID or name of a group that the subject must be in."""
+    op: NotRequired[Literal["eq", "ne", "lt", "le", "gt", "ge", "in", "not_in", "in_network", "absent"] | None]
+    """`lt`, `le`, `gt` and `ge` compare numbers or RFC 3339 times. `in` and `not_in` take a list, and `in_network`
+    the name of a network.
+    """
+    other: NotRequired[str | None]
+    """Instead of `value`: the path to compare with."""
+    path: NotRequired[str | None]
+    """The value to test: `subject.KEY`, `resource.KEY`, `action.KEY`, `context.KEY`, `now`, `token.acr`,
+    `token.auth_time`, `token.client` or `token.organization`. A stored attribute wins over a property of the
+    request.
+    """
+    role: NotRequired[str | None]
+    """A role that the subject must have on `*`, or reaching the resource."""
+    value: NotRequired[Any]
+    """The constant to compare with: a string, a number, a boolean, or a list of at most 100 of one type."""
+
+
 class ConfigChange(TypedDict):
     """A change of one object."""
 
@@ -2168,12 +2268,16 @@ class Evaluation(TypedDict):
 
     action: AuthzenAction
     """What the subject wants to do."""
+    condition: NotRequired[ConditionSettings | None]
+    """A draft, which only `explain` reads. It counts as enforced, and replaces the stored condition with its `name`.
+    It requires the permissions to read the users, resources, groups and networks that it tests.
+    """
     context: NotRequired[dict[str, Any] | None]
-    """The circumstances of the request. They do not affect the decision, and are not logged."""
+    """The circumstances of the request, which conditions read as `context.KEY`. They are not logged."""
     resource: AuthzenResource
     """What the subject wants to access."""
     subject: AuthzenSubject
-    """The user or service account that the question is about."""
+    """The user, service account or access token that the question is about."""
 
 
 class EvaluationBatch(TypedDict):
@@ -2182,7 +2286,7 @@ class EvaluationBatch(TypedDict):
     action: NotRequired[AuthzenAction | None]
     """The action of each item that has none."""
     context: NotRequired[dict[str, Any] | None]
-    """The circumstances of the request. They do not affect the decisions, and are not logged."""
+    """The context of each item that has none."""
     evaluations: NotRequired[list[EvaluationItem] | None]
     """At most 200 items. Without any, the defaults are one evaluation."""
     options: NotRequired[EvaluationOptions | None]
@@ -2193,12 +2297,33 @@ class EvaluationBatch(TypedDict):
     """The subject of each item that has none."""
 
 
+class EvaluationContext(TypedDict):
+    """Whose token it is, and why it is denied."""
+
+    client_id: NotRequired[str]
+    """The application that it was issued to."""
+    error: NotRequired[EvaluationItemError]
+    """The denial as an HTTP error."""
+    org_id: NotRequired[str]
+    """The ID of its organization."""
+    reason: NotRequired[str]
+    """For a denial: `invalid_token`, `insufficient_scope`, `wrong_organization`, `no_role`, `condition_failed` or
+    `limit_reached`.
+    """
+    sub: NotRequired[str]
+    """The `sub` of a valid token."""
+
+
 class EvaluationDecision(TypedDict):
+    context: NotRequired[EvaluationContext]
+    """Only if the subject is an access token."""
     decision: bool
     """Whether the subject may perform the action."""
 
 
 class EvaluationDecisions(TypedDict):
+    context: NotRequired[EvaluationContext]
+    """Only for a request without items, whose subject is an access token."""
     decision: NotRequired[bool]
     """Only for a request without items: whether the subject may perform the action."""
     evaluations: NotRequired[list[EvaluationItemDecision]]
@@ -2211,21 +2336,27 @@ class EvaluationItem(TypedDict):
     action: NotRequired[AuthzenAction | None]
     """What the subject wants to do."""
     context: NotRequired[dict[str, Any] | None]
-    """The circumstances of the request. They do not affect the decision, and are not logged."""
+    """The circumstances of the request. Conditions read them as `context.KEY`. They are not logged."""
     resource: NotRequired[AuthzenResource | None]
     """What the subject wants to access."""
     subject: NotRequired[AuthzenSubject | None]
-    """The user or service account that the question is about."""
+    """The user, service account or access token that the question is about."""
 
 
 class EvaluationItemContext(TypedDict):
+    """Why something is denied."""
+
     error: EvaluationItemError
-    """Why the item was not evaluated."""
+    """The denial as an HTTP error."""
+    reason: NotRequired[str]
+    """For an access token: `invalid_token`, `insufficient_scope`, `wrong_organization`, `no_role`,
+    `condition_failed` or `limit_reached`.
+    """
 
 
 class EvaluationItemDecision(TypedDict):
     context: NotRequired[EvaluationItemContext]
-    """Only for an incomplete item."""
+    """Only for an incomplete item, and for a denied access token."""
     decision: bool
     """Whether the subject may perform the action."""
 
@@ -2234,12 +2365,27 @@ class EvaluationItemError(TypedDict):
     message: str
     """A human-readable message. It may change between releases."""
     status: int
-    """The HTTP status that the item would get as a request of its own."""
+    """For an access token, the status with which your API should respond: 401 or 403. For an incomplete item of a
+    batch, 400.
+    """
 
 
 class EvaluationOptions(TypedDict):
     evaluations_semantic: NotRequired[EvaluationsSemantic | None]
     """When to stop. The default is `execute_all`."""
+
+
+class ExplainedCondition(TypedDict):
+    """A condition, and why it does not hold."""
+
+    failed: list[FailedTest]
+    """The first failed test of each alternative that does not hold."""
+    holds: bool
+    """Whether one of its alternatives holds."""
+    name: str
+    """Its name."""
+    state: str
+    """`enforced` or `report_only`."""
 
 
 class Explanation(TypedDict):
@@ -2252,9 +2398,12 @@ class Explanation(TypedDict):
     first.
     """
     code: str
-    """`root_user` or `granted`; for a denial `no_role`, `inactive_subject`, `unknown_subject`, or `limit_reached` if
-    the resource has too many ancestors to inherit roles.
+    """`root_user` or `granted`; for a denial `no_role`, `condition_failed`, `inactive_subject`, `unknown_subject`,
+    or `limit_reached` if the resource has too many ancestors to inherit roles. For an access token also
+    `invalid_token`, `insufficient_scope` or `wrong_organization`.
     """
+    conditions: NotRequired[list[ExplainedCondition]]
+    """The conditions of the permission, whatever the roles say. Missing if there are none."""
     decision: bool
     """Whether the subject has the permission on the resource."""
     reason: str
@@ -2305,6 +2454,23 @@ class FactorPage(TypedDict):
 class FactorPatch(TypedDict):
     label: str
     """The new name: 1 to 200 characters."""
+
+
+class FailedTest(TypedDict):
+    alternative: int
+    """The position of its alternative in `any`, from 0."""
+    missing: bool
+    """Whether a value that it compares is missing or `null`."""
+    position: int
+    """Its position in that alternative, from 0."""
+    reason: str
+    """The same for people. Its wording may change between releases."""
+    test: ConditionTest
+    """The test that has failed, as the condition has it."""
+    values: dict[str, Any]
+    """The values that it has read, by path. Those of users require `iam:users:read`, and those of resources
+    `iam:resources:read`.
+    """
 
 
 class FederatedCredential(TypedDict):
@@ -3588,6 +3754,8 @@ class LinkConfirmation(TypedDict):
 
 
 class ListServiceAccountPermissionsResponse(TypedDict):
+    conditional: NotRequired[list[str]]
+    """Those of `items` that hold only under a condition. Missing if there are none."""
     items: list[str]
     """All names; this list has no pages."""
 
@@ -3598,6 +3766,8 @@ class ListServiceAccountRolesResponse(TypedDict):
 
 
 class ListUserPermissionsResponse(TypedDict):
+    conditional: NotRequired[list[str]]
+    """Those of `items` that hold only under a condition. Missing if there are none."""
     items: list[str]
     """All names; this list has no pages."""
 
@@ -6342,6 +6512,13 @@ class Report(TypedDict):
     """The release it runs."""
 
 
+class ReportedCheck(TypedDict):
+    at: str
+    """When it was last made (RFC 3339)."""
+    check: str
+    """As in the audit log, such as `record/42 record:write for user/ID`."""
+
+
 class Reports(TypedDict):
     key_copy_confirmed: NotRequired[bool | None]
     """Whether an operator has confirmed a copy of the key that this node encrypts with. Absent under `conclave dev`,
@@ -6439,13 +6616,13 @@ class ResourceSearch(TypedDict):
     action: AuthzenAction
     """What the subject may do."""
     context: NotRequired[dict[str, Any] | None]
-    """The circumstances of the request. They do not affect the results, and are not logged."""
+    """The circumstances of the request, which conditions read as `context.KEY`. They are not logged."""
     page: NotRequired[SearchPageRequest | None]
     """Which results to return. The default is the first 100."""
     resource: SearchedType
     """The type of the resources, such as `record`."""
     subject: AuthzenSubject
-    """The user or service account that the search is about."""
+    """The user, service account or access token that the search is about."""
 
 
 class RestoreChanges(TypedDict):
@@ -6786,6 +6963,8 @@ class SearchResultProperties(TypedDict):
 
 
 class SearchResults(TypedDict):
+    context: NotRequired[EvaluationItemContext]
+    """Only if the subject is an invalid access token."""
     page: SearchPage
     """Whether more results follow."""
     results: list[SearchResult]
@@ -6795,6 +6974,8 @@ class SearchResults(TypedDict):
 class SearchedType(TypedDict):
     """What a search looks for. An `id` is ignored."""
 
+    properties: NotRequired[dict[str, Any] | None]
+    """The properties of each candidate. Its stored attributes win."""
     type: str
     """The type of all results."""
 
@@ -7510,7 +7691,7 @@ class SubjectSearch(TypedDict):
     action: AuthzenAction
     """What the subjects may do."""
     context: NotRequired[dict[str, Any] | None]
-    """The circumstances of the request. They do not affect the results, and are not logged."""
+    """The circumstances of the request, which conditions read as `context.KEY`. They are not logged."""
     page: NotRequired[SearchPageRequest | None]
     """Which results to return. The default is the first 100."""
     resource: AuthzenResource

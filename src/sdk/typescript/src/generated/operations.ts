@@ -25,8 +25,8 @@ export abstract class Operations {
   /**
    * Deletes a network
    *
-   * It requires the same as a change. The status is 409 `network_in_use` while a policy names it. Permission:
-   * `iam:settings:write`.
+   * It requires the same as a change. The status is 409 `network_in_use` while a policy or a condition names it.
+   * Permission: `iam:settings:write`.
    */
   deleteNetwork(network: string, options?: c.ConditionalOptions): c.Call<void> {
     return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/networks/${network}`, keyed: true }, options);
@@ -105,7 +105,8 @@ export abstract class Operations {
    *
    * You must manage all roles and groups, and have recent MFA. If a policy with `administration` names the
    * network, you also need `*`, and the status is 409 `would_lock_out` if this request would lose its rights.
-   * Application sessions that no longer satisfy a policy end at once. Permission: `iam:settings:write`.
+   * Application sessions that no longer satisfy a policy end at once. If a condition names the network, you also
+   * need `iam:roles:write`. Permission: `iam:settings:write`.
    */
   setNetwork(network: string, body: t.NetworkSettings, options?: c.ConditionalOptions): c.Call<t.Network> {
     return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/networks/${network}`, json: body, response: "json", keyed: true }, options);
@@ -517,8 +518,8 @@ export abstract class Operations {
   /**
    * Decides whether a subject may perform an action on a resource
    *
-   * A denial has the status 200, also for an unknown subject or an invalid name. Permission: `iam:checks:read`,
-   * except for requests about yourself.
+   * A denial has the status 200, also for an unknown subject, an invalid token or an invalid name. Permission:
+   * `iam:checks:read`, except for requests about yourself.
    */
   evaluate(body: t.Evaluation, options?: c.ReadOptions): c.Call<t.EvaluationDecision> {
     return this.call({ method: "POST", path: () => path`/access/v1/evaluation`, json: body, response: "json" }, options);
@@ -564,7 +565,7 @@ export abstract class Operations {
   /**
    * Lists the subjects that may perform an action on a resource
    *
-   * The root user is listed too. Permission: `iam:checks:read`.
+   * The root user is listed too, unless a condition excludes it. Permission: `iam:checks:read`.
    */
   searchSubjects(body: t.SubjectSearch, options?: c.ReadOptions): c.Call<t.SearchResults> {
     return this.call({ method: "POST", path: () => path`/access/v1/search/subject`, json: body, response: "json" }, options);
@@ -650,8 +651,8 @@ export abstract class Operations {
   /**
    * Lists who has a permission, and by which role
    *
-   * At most 1000 entries. Roles on resources, and the root user, who may do everything, are not listed.
-   * Permission: `iam:checks:read`.
+   * At most 1000 entries. Roles on resources, and the root user, who needs no role, are not listed. Conditions
+   * count as in a check without a resource. Permission: `iam:checks:read`.
    */
   whoCan(query: t.WhoCanQuery, options?: c.ReadOptions): c.Call<t.Holders> {
     return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/who-can`, query, queryKeys: ["permission"], response: "json" }, options);
@@ -1411,6 +1412,53 @@ export abstract class Operations {
    */
   updateTenantToken(token: string, body: t.TenantTokenPatch, options?: c.WriteOptions): c.Call<t.TenantToken> {
     return this.call({ method: "PATCH", path: () => path`/v1/cluster/tenant-tokens/${token}`, json: body, response: "json", keyed: true }, options);
+  }
+
+  /**
+   * Deletes a condition
+   *
+   * It requires the same as a change. Permission: `iam:roles:write`.
+   */
+  deleteCondition(condition: string, options?: c.ConditionalOptions): c.Call<void> {
+    return this.call({ method: "DELETE", path: () => path`/v1/accounts/${this.account}/conditions/${condition}`, keyed: true }, options);
+  }
+
+  /**
+   * Shows a condition
+   *
+   * Permission: `iam:roles:read`.
+   */
+  getCondition(condition: string, options?: c.ReadOptions): c.Call<t.Condition> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/conditions/${condition}`, response: "json" }, options);
+  }
+
+  /**
+   * Shows the checks that a condition has denied, or would have
+   *
+   * It covers the last 7 days, since the condition's last change. Searches and explanations do not count.
+   * Permission: `iam:roles:read`.
+   */
+  getConditionReport(condition: string, options?: c.ReadOptions): c.Call<t.ConditionReport> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/conditions/${condition}/report`, response: "json" }, options);
+  }
+
+  /**
+   * Lists the conditions
+   *
+   * They are ordered by name. There are at most 500, in one page. Permission: `iam:roles:read`.
+   */
+  listConditions(options?: c.ReadOptions): c.Call<t.ConditionPage> {
+    return this.call({ method: "GET", path: () => path`/v1/accounts/${this.account}/conditions`, response: "json" }, options);
+  }
+
+  /**
+   * Creates or replaces a condition
+   *
+   * You must manage all roles and groups, and have recent MFA. It holds on every node before the response.
+   * Permission: `iam:roles:write`.
+   */
+  setCondition(condition: string, body: t.ConditionSettings, options?: c.ConditionalOptions): c.Call<t.Condition> {
+    return this.call({ method: "PUT", path: () => path`/v1/accounts/${this.account}/conditions/${condition}`, json: body, response: "json", keyed: true }, options);
   }
 
   /**

@@ -53,6 +53,8 @@ export interface AccessDifference {
 export interface AccessEntry {
   /** For an application that the caller may read: the `assurance` that its access rule requires of a sign-in. */
   assurance?: string;
+  /** Only for a role with a permission that holds under a condition. */
+  conditional?: boolean;
   /** Only if each listed path requires that the user activates a group first. */
   eligible?: boolean;
   /** For such a role: when it expires (RFC 3339). */
@@ -461,6 +463,8 @@ export interface AccessReviewItem {
   can_decide: boolean;
   /** The reviewer's comment. */
   comment?: string;
+  /** Only if the grant now gives a permission that holds under a condition. */
+  conditional?: boolean;
   /** When it was decided (RFC 3339). */
   decided_at?: string;
   /** The reviewer. Missing for a removal at the due date. */
@@ -640,13 +644,13 @@ export interface AccountPatch {
 
 /** Which actions a subject may perform on a resource. */
 export interface ActionSearch {
-  /** The circumstances of the request. They do not affect the results, and are not logged. */
+  /** The circumstances of the request, which conditions read as `context.KEY`. They are not logged. */
   context?: { [key: string]: unknown } | null;
   /** Which results to return. The default is the first 100. */
   page?: SearchPageRequest | null;
   /** What the subject may access. */
   resource: AuthzenResource;
-  /** The user or service account that the search is about. */
+  /** The user, service account or access token that the search is about. */
   subject: AuthzenSubject;
 }
 
@@ -656,6 +660,8 @@ export interface ActionSearchResult {
 }
 
 export interface ActionSearchResults {
+  /** Only if the subject is an invalid access token. */
+  context?: EvaluationItemContext;
   /** Whether more results follow. */
   page: SearchPage;
   /** The actions, in the order of their permissions. */
@@ -977,7 +983,7 @@ export interface AuthenticatorAppRequest {
 export interface AuthzenAction {
   /** A permission. A single word is an action on the resource's type: `read` on a `record` means `record:read`. */
   name: string;
-  /** Its parameters. They do not affect the decision, and are not logged. */
+  /** Its parameters, which conditions read as `action.KEY`. They are not logged. */
   properties?: { [key: string]: unknown } | null;
 }
 
@@ -985,19 +991,29 @@ export interface AuthzenAction {
 export interface AuthzenResource {
   /** Its ID: 1 to 256 bytes. */
   id: string;
-  /** Its attributes. They do not affect the decision, and are not logged. */
+  /**
+   * What conditions read as `resource.KEY`, unless the resource is registered with that attribute. They are not
+   * logged.
+   */
   properties?: { [key: string]: unknown } | null;
   /** Its type, such as `record`. For the type `user`, only roles on `*` count. */
   type: string;
 }
 
-/** A user or a service account. */
+/** A user, a service account, or the owner of an access token. */
 export interface AuthzenSubject {
-  /** Its ID, legacy ID, client ID, name or email address. `me` is not the caller. */
+  /** Its ID, legacy ID, client ID, name or email address, or the token. `me` is not the caller. */
   id: string;
-  /** Its attributes. They do not affect the decision, and are not logged. */
+  /**
+   * What conditions read as `subject.KEY`, unless the user has that attribute. They are not logged. An access
+   * token requires `audience`. Its `jkt` is the thumbprint of the DPoP key that you have verified, and its `scope`
+   * has scopes to require.
+   */
   properties?: { [key: string]: unknown } | null;
-  /** `user`, `service_account`, or `identity` for the `sub` of any token. */
+  /**
+   * `user`, `service_account`, `identity` for the `sub` of any token, or `access_token`. The last also requires
+   * `iam:tokens:introspect`.
+   */
   type: string;
 }
 
@@ -1169,11 +1185,15 @@ export type CharacterClass = "upper_case" | "lower_case" | "digit" | "special_ch
  * An empty name matches no user, so the check fails.
  */
 export interface Check {
+  /** The circumstances of the request, which conditions read as `context.KEY`. They are not logged. */
+  context?: { [key: string]: unknown } | null;
   /**
    * The permission, such as `orders:read`. With a `resource`, a single word is an action on its type: `read` on a
    * `record` means `record:read`.
    */
   permission: string;
+  /** Values for conditions. They are not logged. */
+  properties?: CheckedProperties | null;
   /** The resource. Roles on it, on its ancestors and on their types count. Without it, only roles on `*` count. */
   resource?: CheckedResource | null;
   /** A service account's ID or name. */
@@ -1187,11 +1207,22 @@ export interface CheckBatch {
   checks: Check[];
 }
 
+/** The properties of the subject and the action. Those of the resource are in `resource`. */
+export interface CheckedProperties {
+  /** What conditions read as `action.KEY`. */
+  action?: { [key: string]: unknown } | null;
+  /** What conditions read as `subject.KEY`, unless the user has that attribute. */
+  subject?: { [key: string]: unknown } | null;
+}
+
 /** A resource of an application. It needs no registration. */
 export interface CheckedResource {
   /** Its ID: 1 to 256 bytes. */
   id: string;
-  /** Its attributes. They do not affect the result, and are not logged. */
+  /**
+   * What conditions read as `resource.KEY`, unless the resource is registered with that attribute. They are not
+   * logged.
+   */
   properties?: { [key: string]: unknown } | null;
   /** Its type, such as `record`. */
   type: string;
@@ -1811,6 +1842,77 @@ export interface CompletedSignInRequest {
   continue_url: string;
 }
 
+/** When some permissions hold. It only restricts what roles grant. */
+export interface Condition {
+  /** The alternatives. One of them must hold, with all its tests. */
+  any: ConditionTest[][];
+  /** Its name, which cannot be changed. */
+  name: string;
+  /** The permissions that it restricts, sorted. */
+  permissions: string[];
+  /** `enforced`, or `report_only` if it only counts what it would deny. */
+  state: string;
+}
+
+/** A page of a list. */
+export interface ConditionPage {
+  /** The items on this page. */
+  items: Condition[];
+  /** The cursor of the next page; missing on the last. */
+  next?: string;
+}
+
+/** The checks that a condition has denied, or would have. */
+export interface ConditionReport {
+  /** Their number. */
+  count: number;
+  /** The last 20 different ones, newest first. Empty without `iam:audit:read`. */
+  recent: ReportedCheck[];
+}
+
+/** The permissions and tests of a condition. */
+export interface ConditionSettings {
+  /** 1 to 10 alternatives of 1 to 10 tests. One alternative must hold, with all its tests. */
+  any: ConditionTest[][];
+  /** The name in the path, so that a response can be sent back. It cannot be changed. */
+  name?: string | null;
+  /** The permissions that it restricts. They may end in `*`, and cannot be administrative. */
+  permissions: string[];
+  /**
+   * `report_only` only counts what it would deny, and is the default of a new condition. A `PUT` without it keeps
+   * the state.
+   */
+  state?: "report_only" | "enforced" | null;
+}
+
+/**
+ * A test has `path` and `op`, or `role`, or `group`. A missing value, `null` or another type fails it, also for
+ * `ne` and `not_in`.
+ */
+export interface ConditionTest {
+  /** What the test named until that was deleted, such as `role editor`. Such a test never holds. */
+  deleted?: string | null;
+  /** The ID or name of a group that the subject must be in. */
+  group?: string | null;
+  /**
+   * `lt`, `le`, `gt` and `ge` compare numbers or RFC 3339 times. `in` and `not_in` take a list, and `in_network`
+   * the name of a network.
+   */
+  op?: "eq" | "ne" | "lt" | "le" | "gt" | "ge" | "in" | "not_in" | "in_network" | "absent" | null;
+  /** Instead of `value`: the path to compare with. */
+  other?: string | null;
+  /**
+   * The value to test: `subject.KEY`, `resource.KEY`, `action.KEY`, `context.KEY`, `now`, `token.acr`,
+   * `token.auth_time`, `token.client` or `token.organization`. A stored attribute wins over a property of the
+   * request.
+   */
+  path?: string | null;
+  /** A role that the subject must have on `*`, or reaching the resource. */
+  role?: string | null;
+  /** The constant to compare with: a string, a number, a boolean, or a list of at most 100 of one type. */
+  value?: unknown;
+}
+
 /** What happens to an object. */
 export type ConfigAction = "create" | "update" | "delete";
 
@@ -2137,11 +2239,16 @@ export interface EmailUndo {
 export interface Evaluation {
   /** What the subject wants to do. */
   action: AuthzenAction;
-  /** The circumstances of the request. They do not affect the decision, and are not logged. */
+  /**
+   * A draft, which only `explain` reads. It counts as enforced, and replaces the stored condition with its `name`.
+   * It requires the permissions to read the users, resources, groups and networks that it tests.
+   */
+  condition?: ConditionSettings | null;
+  /** The circumstances of the request, which conditions read as `context.KEY`. They are not logged. */
   context?: { [key: string]: unknown } | null;
   /** What the subject wants to access. */
   resource: AuthzenResource;
-  /** The user or service account that the question is about. */
+  /** The user, service account or access token that the question is about. */
   subject: AuthzenSubject;
 }
 
@@ -2149,7 +2256,7 @@ export interface Evaluation {
 export interface EvaluationBatch {
   /** The action of each item that has none. */
   action?: AuthzenAction | null;
-  /** The circumstances of the request. They do not affect the decisions, and are not logged. */
+  /** The context of each item that has none. */
   context?: { [key: string]: unknown } | null;
   /** At most 200 items. Without any, the defaults are one evaluation. */
   evaluations?: EvaluationItem[] | null;
@@ -2161,12 +2268,33 @@ export interface EvaluationBatch {
   subject?: AuthzenSubject | null;
 }
 
+/** Whose token it is, and why it is denied. */
+export interface EvaluationContext {
+  /** The application that it was issued to. */
+  client_id?: string;
+  /** The denial as an HTTP error. */
+  error?: EvaluationItemError;
+  /** The ID of its organization. */
+  org_id?: string;
+  /**
+   * For a denial: `invalid_token`, `insufficient_scope`, `wrong_organization`, `no_role`, `condition_failed` or
+   * `limit_reached`.
+   */
+  reason?: string;
+  /** The `sub` of a valid token. */
+  sub?: string;
+}
+
 export interface EvaluationDecision {
+  /** Only if the subject is an access token. */
+  context?: EvaluationContext;
   /** Whether the subject may perform the action. */
   decision: boolean;
 }
 
 export interface EvaluationDecisions {
+  /** Only for a request without items, whose subject is an access token. */
+  context?: EvaluationContext;
   /** Only for a request without items: whether the subject may perform the action. */
   decision?: boolean;
   /** One decision for each item, in the same order. Missing if the request has no items. */
@@ -2177,21 +2305,27 @@ export interface EvaluationDecisions {
 export interface EvaluationItem {
   /** What the subject wants to do. */
   action?: AuthzenAction | null;
-  /** The circumstances of the request. They do not affect the decision, and are not logged. */
+  /** The circumstances of the request. Conditions read them as `context.KEY`. They are not logged. */
   context?: { [key: string]: unknown } | null;
   /** What the subject wants to access. */
   resource?: AuthzenResource | null;
-  /** The user or service account that the question is about. */
+  /** The user, service account or access token that the question is about. */
   subject?: AuthzenSubject | null;
 }
 
+/** Why something is denied. */
 export interface EvaluationItemContext {
-  /** Why the item was not evaluated. */
+  /** The denial as an HTTP error. */
   error: EvaluationItemError;
+  /**
+   * For an access token: `invalid_token`, `insufficient_scope`, `wrong_organization`, `no_role`,
+   * `condition_failed` or `limit_reached`.
+   */
+  reason?: string;
 }
 
 export interface EvaluationItemDecision {
-  /** Only for an incomplete item. */
+  /** Only for an incomplete item, and for a denied access token. */
   context?: EvaluationItemContext;
   /** Whether the subject may perform the action. */
   decision: boolean;
@@ -2200,7 +2334,10 @@ export interface EvaluationItemDecision {
 export interface EvaluationItemError {
   /** A human-readable message. It may change between releases. */
   message: string;
-  /** The HTTP status that the item would get as a request of its own. */
+  /**
+   * For an access token, the status with which your API should respond: 401 or 403. For an incomplete item of a
+   * batch, 400.
+   */
   status: number;
 }
 
@@ -2215,6 +2352,18 @@ export type EvaluationsSemantic = "execute_all" | "deny_on_first_deny" | "permit
 /** The format of events. */
 export type EventFormat = "conclave" | "ocsf";
 
+/** A condition, and why it does not hold. */
+export interface ExplainedCondition {
+  /** The first failed test of each alternative that does not hold. */
+  failed: FailedTest[];
+  /** Whether one of its alternatives holds. */
+  holds: boolean;
+  /** Its name. */
+  name: string;
+  /** `enforced` or `report_only`. */
+  state: string;
+}
+
 /** A decision with its reasons. */
 export interface Explanation {
   /** The bindings that grant the permission: at most 100. The root user needs none. */
@@ -2225,10 +2374,13 @@ export interface Explanation {
    */
   closest: NearMiss[];
   /**
-   * `root_user` or `granted`; for a denial `no_role`, `inactive_subject`, `unknown_subject`, or `limit_reached` if
-   * the resource has too many ancestors to inherit roles.
+   * `root_user` or `granted`; for a denial `no_role`, `condition_failed`, `inactive_subject`, `unknown_subject`,
+   * or `limit_reached` if the resource has too many ancestors to inherit roles. For an access token also
+   * `invalid_token`, `insufficient_scope` or `wrong_organization`.
    */
   code: string;
+  /** The conditions of the permission, whatever the roles say. Missing if there are none. */
+  conditions?: ExplainedCondition[];
   /** Whether the subject has the permission on the resource. */
   decision: boolean;
   /** The explanation for people. Its wording may change between releases. */
@@ -2278,6 +2430,24 @@ export interface FactorPage {
 export interface FactorPatch {
   /** The new name: 1 to 200 characters. */
   label: string;
+}
+
+export interface FailedTest {
+  /** The position of its alternative in `any`, from 0. */
+  alternative: number;
+  /** Whether a value that it compares is missing or `null`. */
+  missing: boolean;
+  /** Its position in that alternative, from 0. */
+  position: number;
+  /** The same for people. Its wording may change between releases. */
+  reason: string;
+  /** The test that has failed, as the condition has it. */
+  test: ConditionTest;
+  /**
+   * The values that it has read, by path. Those of users require `iam:users:read`, and those of resources
+   * `iam:resources:read`.
+   */
+  values: { [key: string]: unknown };
 }
 
 /** A federated credential. It cannot be changed: create another one, and delete this one. */
@@ -3560,6 +3730,8 @@ export interface LinkConfirmation {
 }
 
 export interface ListServiceAccountPermissionsResponse {
+  /** Those of `items` that hold only under a condition. Missing if there are none. */
+  conditional?: string[];
   /** All names; this list has no pages. */
   items: string[];
 }
@@ -3570,6 +3742,8 @@ export interface ListServiceAccountRolesResponse {
 }
 
 export interface ListUserPermissionsResponse {
+  /** Those of `items` that hold only under a condition. Missing if there are none. */
+  conditional?: string[];
   /** All names; this list has no pages. */
   items: string[];
 }
@@ -6284,6 +6458,13 @@ export interface Report {
   version?: string | null;
 }
 
+export interface ReportedCheck {
+  /** When it was last made (RFC 3339). */
+  at: string;
+  /** As in the audit log, such as `record/42 record:write for user/ID`. */
+  check: string;
+}
+
 export interface Reports {
   /**
    * Whether an operator has confirmed a copy of the key that this node encrypts with. Absent under `conclave dev`,
@@ -6375,13 +6556,13 @@ export interface ResourceRequest {
 export interface ResourceSearch {
   /** What the subject may do. */
   action: AuthzenAction;
-  /** The circumstances of the request. They do not affect the results, and are not logged. */
+  /** The circumstances of the request, which conditions read as `context.KEY`. They are not logged. */
   context?: { [key: string]: unknown } | null;
   /** Which results to return. The default is the first 100. */
   page?: SearchPageRequest | null;
   /** The type of the resources, such as `record`. */
   resource: SearchedType;
-  /** The user or service account that the search is about. */
+  /** The user, service account or access token that the search is about. */
   subject: AuthzenSubject;
 }
 
@@ -6724,6 +6905,8 @@ export interface SearchResultProperties {
 }
 
 export interface SearchResults {
+  /** Only if the subject is an invalid access token. */
+  context?: EvaluationItemContext;
   /** Whether more results follow. */
   page: SearchPage;
   /** The subjects or resources, in the order of their IDs. */
@@ -6732,6 +6915,8 @@ export interface SearchResults {
 
 /** What a search looks for. An `id` is ignored. */
 export interface SearchedType {
+  /** The properties of each candidate. Its stored attributes win. */
+  properties?: { [key: string]: unknown } | null;
   /** The type of all results. */
   type: string;
 }
@@ -7449,7 +7634,7 @@ export type SubjectClaim = "id" | "legacy_id";
 export interface SubjectSearch {
   /** What the subjects may do. */
   action: AuthzenAction;
-  /** The circumstances of the request. They do not affect the results, and are not logged. */
+  /** The circumstances of the request, which conditions read as `context.KEY`. They are not logged. */
   context?: { [key: string]: unknown } | null;
   /** Which results to return. The default is the first 100. */
   page?: SearchPageRequest | null;
