@@ -85,7 +85,11 @@ class Verifier:
             {
                 "subject": {"type": "access_token", "id": token.strip(), "properties": {"audience": self._audience}},
                 "action": {"name": action, "properties": dict(action_properties or {})},
-                "resource": {"type": resource[0], "id": str(resource[1]), "properties": dict(resource_properties or {})},
+                "resource": {
+                    "type": resource[0],
+                    "id": str(resource[1]),
+                    "properties": dict(resource_properties or {}),
+                },
                 "context": dict(context or {}),
             }
         )

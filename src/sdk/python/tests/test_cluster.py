@@ -16,7 +16,16 @@ import pytest
 from cluster import PASSWORD, PATIENCE, eventually
 from fakes import API, Blocking
 
-from conclave_iam import ApiError, AsyncClient, Client, ForbiddenError, InvalidTokenError, ResponseInfo, UnavailableError, Verifier
+from conclave_iam import (
+    ApiError,
+    AsyncClient,
+    Client,
+    ForbiddenError,
+    InvalidTokenError,
+    ResponseInfo,
+    UnavailableError,
+    Verifier,
+)
 
 TESTS = Path(__file__).parent
 SAMPLE = TESTS.parent / "sample"
