@@ -9,7 +9,6 @@ use zeroize::Zeroizing;
 
 use super::Failure;
 use super::terminal::Prompt;
-use crate::auth::mint::{ApiKeyForm, Mint};
 use crate::config::text;
 use crate::secret::Secret;
 
@@ -42,9 +41,17 @@ pub(super) fn first_line(from: &mut impl BufRead, noun: &str) -> Result<Secret<S
     }
 }
 
-/// Has 122 random bits. The ending has each class of characters that a password policy can require.
 pub(super) fn generate_password() -> Result<Secret<String>, Failure> {
-    Ok(Secret::new(format!("{}.Kx7", Mint::random().api_key(ApiKeyForm::Uuid4)?.expose())))
+    let mut bytes = Zeroizing::new([0; 16]);
+    aws_lc_rs::rand::fill(bytes.as_mut()).map_err(|_| "the system has no randomness")?;
+    Ok(spell_password(&bytes))
+}
+
+/// Writes each byte as a letter and a digit, because a password policy rejects letters that happen to spell the user's name.
+/// The ending has each class of characters that a policy can require.
+fn spell_password(bytes: &[u8; 16]) -> Secret<String> {
+    let pairs = bytes.iter().flat_map(|byte| [b'a' + byte / 10, b'0' + byte % 10]);
+    Secret::new(pairs.map(char::from).chain(".K7".chars()).collect())
 }
 
 /// Longer than any valid password.
@@ -52,7 +59,20 @@ const MAX_BYTES: usize = 8192;
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
+
+    #[test]
+    fn a_generated_password_keeps_every_bit_and_spells_no_name() {
+        let passwords: BTreeSet<String> =
+            (0..=u8::MAX).map(|byte| spell_password(&[byte; 16]).expose().clone()).collect();
+
+        assert_eq!(passwords.len(), 256);
+        for password in passwords {
+            assert!(password.split(|one: char| !one.is_alphabetic()).all(|letters| letters.len() <= 1));
+        }
+    }
 
     #[test]
     fn a_password_is_one_line_and_nothing_of_it_is_cut() {
