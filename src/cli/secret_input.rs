@@ -42,16 +42,16 @@ pub(super) fn first_line(from: &mut impl BufRead, noun: &str) -> Result<Secret<S
 }
 
 pub(super) fn generate_password() -> Result<Secret<String>, Failure> {
-    let mut bytes = Zeroizing::new([0; 16]);
+    let mut bytes = Zeroizing::new([0; 18]);
     aws_lc_rs::rand::fill(bytes.as_mut()).map_err(|_| "the system has no randomness")?;
     Ok(spell_password(&bytes))
 }
 
 /// Writes each byte as a letter and a digit, because a password policy rejects letters that happen to spell the user's name.
 /// The ending has each class of characters that a policy can require.
-fn spell_password(bytes: &[u8; 16]) -> Secret<String> {
+fn spell_password(bytes: &[u8; 18]) -> Secret<String> {
     let pairs = bytes.iter().flat_map(|byte| [b'a' + byte / 10, b'0' + byte % 10]);
-    Secret::new(pairs.map(char::from).chain(".K7".chars()).collect())
+    Secret::new(pairs.map(char::from).chain(".K7x".chars()).collect())
 }
 
 /// Longer than any valid password.
@@ -66,10 +66,11 @@ mod tests {
     #[test]
     fn a_generated_password_keeps_every_bit_and_spells_no_name() {
         let passwords: BTreeSet<String> =
-            (0..=u8::MAX).map(|byte| spell_password(&[byte; 16]).expose().clone()).collect();
+            (0..=u8::MAX).map(|byte| spell_password(&[byte; 18]).expose().clone()).collect();
 
         assert_eq!(passwords.len(), 256);
         for password in passwords {
+            assert_eq!(password.len(), 40, "policies on length accept what earlier releases generated");
             assert!(password.split(|one: char| !one.is_alphabetic()).all(|letters| letters.len() <= 1));
         }
     }
