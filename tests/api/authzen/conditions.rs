@@ -192,6 +192,27 @@ async fn changes_require_managing_all_roles_and_a_named_network_requires_the_sam
 }
 
 #[tokio::test]
+async fn strict_delegation_protects_a_user_whose_attribute_a_condition_reads() {
+    let pdp = Pdp::with_records().await;
+    pdp.manage("PATCH", "/settings", json!({"strict_delegation": true})).await.is(200);
+    pdp.create_role("helpdesk", &["iam:users:write"]).await;
+    let helpdesk = pdp.account.user(&pdp.world, "hana", &["helpdesk"]).await.token;
+    pdp.account.user(&pdp.world, "cleo", &[]).await;
+    pdp.manage("PUT", "/users/cleo/attributes", json!({"clearance": 3})).await.is(200);
+    let change = async |verb: &str| {
+        pdp.world.post(0, pdp.account.at(&format!("/users/cleo/{verb}"))).by(&helpdesk).await
+    };
+    change("disable").await.is(200);
+    change("enable").await.is(200);
+
+    let is_cleared = json!({"path": "subject.clearance", "op": "ge", "value": 3});
+    pdp.set_condition("cleared", json!([[is_cleared]]), "enforced").await.is(201);
+
+    let rejected = change("disable").await.is(403);
+    assert!(rejected.text("detail").contains("an attribute that a condition reads"));
+}
+
+#[tokio::test]
 async fn an_export_carries_conditions_and_a_test_of_a_missing_network_never_holds() {
     let source = Pdp::with_records().await;
     source.manage("POST", "/groups", json!({"name": "Legal"})).await.is(201);
