@@ -84,7 +84,7 @@ pub(super) fn snapshot(data: &[u8]) {
 fn take(bytes: &[u8]) {
     let Ok(state) = snapshot::read(bytes, &Keyless, Limits::default()) else { return };
     let mut written = Vec::new();
-    let info = must(snapshot::write(&state, &mut written), "a state is written again");
+    let info = must(snapshot::write(state.clone(), &mut written), "a state is written again");
     let again = must(snapshot::read(&written[..], &Keyless, Limits::default()), "and read again");
     assert!(again.len() == state.len() && again.meta() == state.meta(), "a state is another one now");
     assert!(info.bytes == written.len() as u64, "a snapshot knows its own length");

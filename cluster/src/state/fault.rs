@@ -49,17 +49,28 @@ pub struct Durability {
     pub durable: Option<LogPosition>,
     // `State::brought` at that entry.
     pub(super) brought: u64,
+    // `Rows::superseded_bytes` at that entry.
+    superseded_bytes: u64,
     /// Set once, when writing has failed; the node must stop.
     pub fault: Option<Fault>,
 }
 
 impl Durability {
     pub(super) fn of(state: &State) -> Self {
-        Self { durable: state.applied(), brought: state.brought, fault: None }
+        let mut durability = Self::default();
+        durability.reach(state);
+        durability
     }
 
     /// Records that `state` is durable now.
     pub(super) fn reach(&mut self, state: &State) {
         (self.durable, self.brought) = (state.applied(), state.brought);
+        self.superseded_bytes = state.rows.superseded_bytes();
+    }
+
+    /// About the length of the leaves that a later state has replaced, and that the state database keeps in memory to find the
+    /// changes.
+    pub(super) fn retained_bytes(&self, later: &State) -> u64 {
+        later.rows.superseded_bytes().saturating_sub(self.superseded_bytes)
     }
 }

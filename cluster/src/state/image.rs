@@ -64,6 +64,8 @@ pub struct State {
     pub(super) brought: u64,
     // The approximate bytes of their entries in the log.
     pub(super) logged: u64,
+    // The position of the state database when the rows were last marked as shared with it.
+    pub(super) shared_at: Option<LogPosition>,
 }
 
 /// The digest of a group, and the number of its rows: a group without rows is removed.

@@ -16,11 +16,17 @@ pub(super) struct Leaf(Arc<[u8]>, u64);
 /// The numbers of some rows, and the row that replaces them, if any.
 pub(super) type Edit<'r> = (Range<usize>, Option<&'r [u8]>);
 
+// The empty default has the ID 0.
+static NEXT_ID: AtomicU64 = AtomicU64::new(1);
+
 impl Leaf {
     fn new(bytes: Arc<[u8]>) -> Self {
-        // The empty default has the ID 0.
-        static NEXT_ID: AtomicU64 = AtomicU64::new(1);
         Self(bytes, NEXT_ID.fetch_add(1, Ordering::Relaxed))
+    }
+
+    /// All leaves so far have a lower ID, and no later one has.
+    pub(super) fn next_id() -> u64 {
+        NEXT_ID.load(Ordering::Relaxed)
     }
 
     /// The next rows, as long as they take no more than `most_bytes`, which is below 64 KiB. A longer row gets a leaf
@@ -115,6 +121,11 @@ impl Leaf {
 
     pub(super) fn all(&self) -> impl Iterator<Item = RowRef<'_>> {
         self.rows(0..self.len())
+    }
+
+    #[cfg(test)]
+    pub(super) fn count_holders(&self) -> usize {
+        Arc::strong_count(&self.0)
     }
 
     fn parts(&self) -> (&[u8], &[[u8; 2]]) {

@@ -358,7 +358,7 @@ impl Forgets {
         let mut state = state.map_err(|Damage(why)| io::Error::other(why))?;
         state.forget_rows(&*self.machine, self.prefix.as_bytes());
         let mut without = Vec::new();
-        snapshot::write(&state, &mut without)?;
+        snapshot::write(state, &mut without)?;
         Ok(without)
     }
 }

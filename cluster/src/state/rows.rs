@@ -23,6 +23,9 @@ pub(super) struct Rows {
     leaves: OrdMap<Key, Leaf>,
     len: usize,
     bytes: usize,
+    // Leaves with a lower ID existed at the last `mark_shared`.
+    first_unshared_id: u64,
+    superseded_bytes: u64,
 }
 
 /// A key, and its new row or `None`.
@@ -56,6 +59,16 @@ impl Rows {
     /// The length of all rows.
     pub(super) fn bytes(&self) -> usize {
         self.bytes
+    }
+
+    /// The total length of the leaves that were replaced while they counted as shared. It only grows.
+    pub(super) fn superseded_bytes(&self) -> u64 {
+        self.superseded_bytes
+    }
+
+    /// Lets the present leaves count as shared with a clone, which keeps them in memory after they are replaced.
+    pub(super) fn mark_shared(&mut self) {
+        self.first_unshared_id = Leaf::next_id();
     }
 
     /// The row with the lowest key.
@@ -124,6 +137,9 @@ impl Rows {
             replaced.extend(before.map(RowRef::to_row));
         }
         self.bytes = self.bytes + bytes - leaf.bytes();
+        if leaf.id() < self.first_unshared_id {
+            self.superseded_bytes += leaf.bytes() as u64;
+        }
 
         if bytes == 0 {
             self.leaves.remove(&from);
@@ -156,6 +172,12 @@ impl Rows {
     /// All rows, by key.
     pub(super) fn iter(&self) -> impl Iterator<Item = RowRef<'_>> {
         self.leaves.values().flat_map(Leaf::all)
+    }
+
+    /// All rows, by key. Each leaf is released as soon as it is reached.
+    pub(super) fn into_rows(self) -> impl Iterator<Item = Row> {
+        let leaves: Vec<Leaf> = self.leaves.values().cloned().collect();
+        leaves.into_iter().flat_map(|leaf| leaf.all().map(RowRef::to_row).collect::<Vec<_>>())
     }
 
     /// The rows from `start` on, by key.

@@ -20,10 +20,10 @@ pub(super) struct Kept {
 }
 
 impl Kept {
-    /// Notes a new snapshot of this state.
-    pub(super) fn add(&mut self, snapshot: SnapshotInfo, state: &State) {
+    /// Notes a new snapshot of a state, with its [`State::logged`].
+    pub(super) fn add(&mut self, snapshot: SnapshotInfo, logged: u64) {
         self.older_bytes = self.newest.replace(snapshot).map_or(0, |older| older.bytes);
-        self.logged = state.logged;
+        self.logged = logged;
     }
 
     /// Whether to write the snapshot that Raft asks for after a number of entries.
@@ -75,7 +75,7 @@ mod tests {
         state.rows.insert(&Row::new(1, b"key", &vec![0; 8 << 20]));
         state.logged = 77 * MIB;
         assert!(kept.is_due(&state), "the first one");
-        kept.add(SnapshotInfo::new(state.meta(), bytes), &state);
+        kept.add(SnapshotInfo::new(state.meta(), bytes), state.logged);
         state.apply_blank(LogPosition::default());
         (kept, state)
     }
@@ -115,7 +115,7 @@ mod tests {
         let (mut kept, mut state) = after_snapshot(100 * MIB);
         for index in 1..=2 {
             assert!(kept.is_oversized(&state) && kept.is_due(&state));
-            kept.add(SnapshotInfo::new(state.meta(), 8 * MIB), &state);
+            kept.add(SnapshotInfo::new(state.meta(), 8 * MIB), state.logged);
             assert!(!kept.is_oversized(&state), "a second one of the same entry would replace nothing");
             state.apply_blank(LogPosition { index, ..LogPosition::default() });
         }

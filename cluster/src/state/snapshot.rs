@@ -61,13 +61,15 @@ impl SnapshotInfo {
     }
 }
 
-/// Writes a state as a snapshot.
-pub(crate) fn write(state: &State, out: &mut dyn Write) -> io::Result<SnapshotInfo> {
+/// Writes a state as a snapshot. Its rows are released on the way: otherwise, each leaf that the node replaces meanwhile would
+/// stay in memory until the end.
+pub(crate) fn write(mut state: State, out: &mut dyn Write) -> io::Result<SnapshotInfo> {
     let mut out = Counting { out, bytes: 0 };
     out.write_all(&header(state.meta())?)?;
     let (mut blocks, mut records) = (0_u64, 0_u64);
     let mut block = Vec::with_capacity(BLOCK_BYTES * 2);
-    for record in state.records() {
+    let rows = std::mem::take(&mut state.rows).into_rows().map(|row| Record::row(&row));
+    for record in rows.chain(state.records()) {
         put_record(&record, &mut block)?;
         records += 1;
         if block.len() >= BLOCK_BYTES {
@@ -260,3 +262,42 @@ const MAGIC: &[u8; 8] = b"conclave";
 const VERSION: u32 = 1;
 const BLOCK_BYTES: usize = 64 * 1024;
 pub(crate) const TRAILER_SEED: u64 = u64::MAX;
+
+#[cfg(test)]
+mod tests {
+    use super::super::leaf::Leaf;
+    use super::super::row::Row;
+    use super::*;
+
+    /// Records at each write how many of the leaves have another holder.
+    struct Watcher {
+        leaves: Vec<Leaf>,
+        held: Vec<usize>,
+    }
+
+    impl Write for Watcher {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            self.held.push(self.leaves.iter().filter(|leaf| leaf.count_holders() > 1).count());
+            Ok(bytes.len())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn leaves_are_released_while_they_are_written() {
+        let mut state = State::default();
+        for key in 0..3 {
+            state.rows.insert(&Row::new(1, &[key], &vec![0; BLOCK_BYTES]));
+        }
+        let mut watcher =
+            Watcher { leaves: state.rows.leaves_with(b"").cloned().collect(), held: Vec::new() };
+
+        write(state, &mut watcher).unwrap();
+
+        watcher.held.dedup();
+        assert_eq!(watcher.held, [3, 2, 1, 0]);
+    }
+}

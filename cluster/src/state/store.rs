@@ -104,9 +104,14 @@ struct Inner {
 }
 
 /// How many bytes of commands the state database may be behind before applying must wait. Its next batch
-/// takes about as much memory, and each leaf of rows that changed meanwhile exists twice. After a crash,
-/// these commands are applied again.
+/// takes about as much memory. After a crash, these commands are applied again.
 const MAX_BEHIND: u64 = 64 << 20;
+/// The state database may always retain this many bytes of replaced leaves. Small in tests, which have few rows.
+const MIN_RETAINED_LIMIT: u64 = if cfg!(test) { 1 << 20 } else { 128 << 20 };
+/// In a large state, it may retain this fraction.
+const RETAINED_SHARE: u64 = 4;
+/// Its pause ends at this fraction of the limit, so that applying waits only for a slow disk.
+const HURRY_SHARE: u64 = 4;
 /// A snapshot of this length is checked in some milliseconds.
 pub(super) const CHECKED_BYTES: u64 = 16 << 20;
 
@@ -149,7 +154,7 @@ impl Store {
         let disk = FolderDisk::open(folder, watch::Sender::new(Durability::default()))?;
         let write = || {
             let mut sink = disk.create_snapshot()?;
-            let info = snapshot::write(state, &mut sink)?;
+            let info = snapshot::write(state.clone(), &mut sink)?;
             sink.keep(&info.id())?;
             Ok(info)
         };
@@ -219,13 +224,15 @@ impl Store {
         self.inner.durability.subscribe()
     }
 
-    /// Waits until the state database is at most 64 MiB of commands behind, so that more can be applied.
+    /// Waits until more can be applied: the state database is at most 64 MiB of commands behind, and retains few leaves.
     ///
     /// # Errors
     /// When it has failed.
     pub async fn room(&self) -> Result<(), Fault> {
-        let brought = self.inner.shown.load().brought;
-        self.wait(|now| now.brought + MAX_BEHIND >= brought).await
+        let state = self.inner.shown.load_full();
+        let limit = find_retained_limit(&state);
+        self.wait(|now| now.brought + MAX_BEHIND >= state.brought && now.retained_bytes(&state) <= limit)
+            .await
     }
 
     /// Applies the next entry, shows the result to reads, and passes it to the state database. Does not wait
@@ -235,13 +242,18 @@ impl Store {
     /// When the state database has failed, `position` is not higher than the last one, or the entry raises
     /// the rows to a level that this program does not know. Then the result is neither shown nor written.
     pub fn apply(&self, position: LogPosition, entry: Entry<'_>) -> Result<Vec<Applied>, Fault> {
-        if let Some(fault) = &self.inner.durability.borrow().fault {
-            return Err(fault.clone());
+        let durability = self.inner.durability.borrow().clone();
+        if let Some(fault) = durability.fault {
+            return Err(fault);
         }
         let begun = Instant::now();
         let mut next = self.inner.next();
         if next.applied().is_some_and(|last| last.index >= position.index) {
             return Err(Fault::new(format!("entry {position} is not after the last applied entry")));
+        }
+        // The state database has ended a batch, and begins the next one with about the present leaves.
+        if std::mem::replace(&mut next.shared_at, durability.durable) != durability.durable {
+            next.rows.mark_shared();
         }
         let machine = &*self.inner.machine;
         let mut applied = Vec::new();
@@ -259,6 +271,9 @@ impl Store {
             self.inner.check_level(&shown).map_err(|newer| self.inner.fail(Fault::new(newer.to_string())))?;
         }
         self.inner.media.follow(Arc::clone(&shown));
+        if durability.retained_bytes(&shown) > find_retained_limit(&shown) / HURRY_SHARE {
+            self.inner.media.hurry();
+        }
         self.inner.show(shown);
         self.inner.record_apply(begun, entry);
         Ok(applied)
@@ -297,11 +312,12 @@ impl Store {
     /// When the disk failed; the node must stop.
     pub async fn build_snapshot(&self) -> Result<SnapshotInfo, Fault> {
         self.on_media("building a snapshot", |inner| {
-            let state = inner.shown.load_full();
+            let state = State::clone(&inner.shown.load());
+            let logged = state.logged;
             let mut sink = inner.media.create_snapshot()?;
-            let info = snapshot::write(&state, &mut sink)?;
+            let info = snapshot::write(state, &mut sink)?;
             sink.keep(&info.id())?;
-            inner.snapshots().add(info.clone(), &state);
+            inner.snapshots().add(info.clone(), logged);
             Ok(info)
         })
         .await
@@ -421,7 +437,7 @@ impl Store {
                 }
                 let info = SnapshotInfo::new(state.meta(), length);
                 sink.keep(&info.id())?;
-                inner.snapshots().add(info.clone(), &state);
+                inner.snapshots().add(info.clone(), state.logged);
                 Ok(Ok((state, info)))
             })
             .await??;
@@ -521,6 +537,12 @@ impl Inner {
         });
         fault
     }
+}
+
+/// The limit of [`Durability::retained_bytes`]. A change of one row replaces a leaf of 4 kB, so a second of writes with random
+/// keys can replace most leaves, although its commands are short.
+fn find_retained_limit(state: &State) -> u64 {
+    (state.bytes() / RETAINED_SHARE).max(MIN_RETAINED_LIMIT)
 }
 
 impl Drop for Inner {

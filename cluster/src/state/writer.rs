@@ -5,7 +5,7 @@
 //!
 //! After a batch it pauses, unless a caller waits. No acknowledgement depends on the state database, because the log
 //! has the commands. But when both are on one disk, a sync of the database delays the syncs of the log, for which every
-//! answer waits.
+//! answer waits. The store also ends the pause when the last written state keeps many replaced leaves in memory.
 //!
 //! The thread has no lower priority than others: otherwise the unwritten changes would grow, and memory with them.
 
@@ -87,7 +87,7 @@ impl Writer {
         }
     }
 
-    /// Ends the pause: a caller waits until all states so far are durable.
+    /// Ends the pause, so that all states so far become durable soon.
     pub(super) fn hurry(&self) {
         self.shared.queue().hurry = true;
         self.shared.urgent.notify_one();

@@ -63,7 +63,7 @@ fn a_snapshot_is_written_as_ever() {
     state.apply_entry(&Toy, at_index(1), LogTime(9), &[put(1, "a", b"one"), put(2, "b", b"two")]);
     state.apply_entry(&Toy, at_index(2), LogTime(10), &[put(3, "a", b"three")]);
     let mut bytes = Vec::new();
-    snapshot::write(&state, &mut bytes).unwrap();
+    snapshot::write(state.clone(), &mut bytes).unwrap();
     let golden = concat!(
         "636f6e636c61766501000000340000000101010102076d656d62657273030a0084c5e3be94f2c092eeefbb90",
         "baadc9a88ff9010023380fe0b12b5e66dea5136542b9793cb47a66c5f6000000a1b163e101010000000d0000",

@@ -196,7 +196,7 @@ proptest! {
             }
         }
         let mut bytes = Vec::new();
-        snapshot::write(&early, &mut bytes).unwrap();
+        snapshot::write(early.clone(), &mut bytes).unwrap();
         let mut late = snapshot::read(&bytes[..], &Toy, small_limits()).unwrap();
         for (index, line) in (0..).zip(&log).skip(cut) {
             apply(&mut late, index, line);
@@ -452,7 +452,7 @@ fn any_damaged_byte_of_a_snapshot_is_refused() {
         state.apply_entry(&Toy, at_index(number), LogTime(1), &[put(number, &key, &[9; 30])]);
     }
     let mut good = Vec::new();
-    let info = snapshot::write(&state, &mut good).unwrap();
+    let info = snapshot::write(state.clone(), &mut good).unwrap();
     assert_eq!(info.bytes, good.len() as u64);
     assert_same(&snapshot::read(&good[..], &Toy, Limits::default()).unwrap(), &state);
     for at in 0..good.len() {

@@ -206,6 +206,48 @@ async fn applying_waits_for_a_copy_that_lags() {
     }
 }
 
+/// Writes one row in each entry. A row has a leaf of its own, and 32 leaves exceed the limit of those that are retained.
+fn put_long_rows(store: &Store, keys: impl IntoIterator<Item = u64>) {
+    for key in keys {
+        let index = store.view().applied().map_or(0, |last| last.index + 1);
+        let proposals = [put(index, &format!("{key:02}"), &vec![0; 32 << 10])];
+        store.apply(at_index(index), Entry::Commands { at: LogTime(1), proposals: &proposals }).unwrap();
+    }
+}
+
+#[test]
+fn the_state_database_writes_early_when_it_retains_many_leaves() {
+    let disk = MemoryDisk::new();
+    let store = open(&disk).0;
+    put_long_rows(&store, 0..16);
+    disk.sync_all();
+
+    for _ in 0..2 {
+        // It retains only the first version of a leaf.
+        put_long_rows(&store, [0; 16]);
+        put_long_rows(&store, 1..7);
+        assert_eq!(disk.waiting(), 22);
+
+        put_long_rows(&store, [7]);
+        assert_eq!(disk.waiting(), 0);
+    }
+}
+
+#[tokio::test]
+async fn applying_waits_while_a_stalled_state_database_retains_too_many_leaves() {
+    let disk = MemoryDisk::new();
+    let store = open(&disk).0;
+    put_long_rows(&store, 0..32);
+    disk.sync_all();
+    // The store notices only that nothing becomes durable.
+    disk.crash();
+
+    put_long_rows(&store, 0..31);
+    assert_eq!(store.room().now_or_never(), Some(Ok(())));
+    put_long_rows(&store, [31]);
+    assert_eq!(store.room().now_or_never(), None);
+}
+
 #[test]
 fn positions_only_rise() {
     let store = open(&MemoryDisk::prompt()).0;
