@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
+use openraft::ServerState;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest, VoteResponse};
 use openraft::type_config::alias::{SnapshotMetaOf, SnapshotOf};
+use tokio::sync::watch;
 use tokio::time;
 
 use super::convert::{self, log_id, position, vote, vote_record};
@@ -17,7 +19,7 @@ use super::runtime::block_in_place;
 use super::{Raft, Types};
 use crate::identity::NodeId;
 use crate::log::{LogEntry, VoteRecord};
-use crate::state::{LogPosition, SnapshotWriter, Store};
+use crate::state::{LogPosition, Progress, SnapshotWriter, Store};
 use crate::wire::{AppendAnswer, Candidacy, Request, Response, Trailing};
 
 /// Passes requests to the Raft of this node.
@@ -128,6 +130,7 @@ impl RaftService {
         if !(first..).zip(&entries).all(|(index, (position, _))| position.index == index) {
             return Err("entries with a gap".to_owned());
         }
+        let has_entries = !entries.is_empty();
         let entries = entries
             .into_iter()
             .map(|(position, payload)| convert::decode_entry(&LogEntry { position, payload }).map_err(text));
@@ -138,6 +141,10 @@ impl RaftService {
             leader_commit: committed.map(log_id),
         };
         let answer = self.raft.append_entries(request).await.map_err(text)?;
+        // A voter may be needed for the next commit, so it takes entries as fast as they come.
+        if has_entries && answer.is_ok() && self.is_learner() {
+            wait_for_backlog(self.store.progress(), prev, committed).await;
+        }
         Ok(Response::Append(match answer {
             Ok(_) => AppendAnswer::Success,
             Err(AppendError::Conflict { hint, .. }) => {
@@ -146,6 +153,10 @@ impl RaftService {
             }
             Err(AppendError::HigherVote(higher)) => AppendAnswer::HigherVote(vote_record(&higher)),
         }))
+    }
+
+    fn is_learner(&self) -> bool {
+        self.raft.server_metrics().borrow_watched().state == ServerState::Learner
     }
 
     fn vote_request(&self, candidacy: Candidacy) -> VoteRequest<Types> {
@@ -246,6 +257,20 @@ impl RaftService {
     }
 }
 
+/// Waits until the committed entries up to `prev` are applied, so that the leader sends no faster than this node applies.
+///
+/// openraft reads all committed entries into memory before it applies them. A node that joins would hold the leader's whole log.
+async fn wait_for_backlog(
+    mut progress: watch::Receiver<Progress>,
+    prev: Option<LogPosition>,
+    committed: Option<LogPosition>,
+) {
+    let index = |position: Option<LogPosition>| position.map(|position| position.index);
+    let needed = index(prev).min(index(committed));
+    // The entries are stored, so the response is right also after a timeout.
+    drop(time::timeout(HUNG, progress.wait_for(|now| index(now.applied) >= needed)).await);
+}
+
 fn vote_response(answer: &VoteResponse<Types>) -> Response {
     Response::Vote {
         vote: vote_record(&answer.vote),
@@ -262,3 +287,41 @@ fn text(error: impl ToString) -> String {
 /// How long a sender waits for a snapshot to be installed, before it is told that this takes longer.
 const INSTALL_STEP: Duration = Duration::from_secs(1);
 const HUNG: Duration = Duration::from_secs(10);
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+
+    use super::*;
+
+    fn at(index: u64) -> LogPosition {
+        LogPosition { term: 1, node: 1, index }
+    }
+
+    fn applied(index: u64) -> Progress {
+        Progress { applied: Some(at(index)), revision: 0 }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_response_waits_until_the_earlier_committed_entries_are_applied() {
+        // An entry that is not committed may never be applied.
+        for (prev, committed) in [(7, 100), (100, 7)] {
+            let progress = watch::Sender::new(applied(6));
+            let mut waiting =
+                pin!(wait_for_backlog(progress.subscribe(), Some(at(prev)), Some(at(committed))));
+            assert_eq!((&mut waiting).now_or_never(), None);
+
+            progress.send_replace(applied(7));
+            assert_eq!(waiting.now_or_never(), Some(()));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_applies_nothing_still_responds() {
+        let (progress, begun) = (watch::Sender::new(Progress::default()), time::Instant::now());
+        assert_eq!(wait_for_backlog(progress.subscribe(), None, Some(at(7))).now_or_never(), Some(()));
+
+        wait_for_backlog(progress.subscribe(), Some(at(7)), Some(at(7))).await;
+        assert!(begun.elapsed() >= HUNG);
+    }
+}
