@@ -163,7 +163,8 @@ def measure_company(bench: Any) -> dict[str, tuple[float, str]]:
 
         peak = peak_mb([node.pid])
         time.sleep(SETTLE_S)
-        user_bytes = (rss_mb(node.pid) - empty_mb) * 2**20 / MANY
+        resting = rss_mb(node.pid)
+        user_bytes = (resting - empty_mb) * 2**20 / MANY
 
     with Cluster(bench, bench.port, nodes=1) as cluster:
         with_ids = Import(cluster.nodes[0].url, FEW, table=company_of(FEW, has_ids=True)).seconds()
@@ -177,6 +178,7 @@ def measure_company(bench: Any) -> dict[str, tuple[float, str]]:
         "CPU time per user": (cpu / MANY * 1e6, "µs"),
         "memory per user": (user_bytes, "bytes"),
         "peak memory": (peak, "MB"),
+        "peak over resting memory": (peak / resting, "x"),
         "another account's write, median": (median(waits), "ms"),
         "another account's write, p99": (waits[len(waits) * 99 // 100], "ms"),
     }

@@ -118,7 +118,9 @@ def measure_join(cluster: Any, figures: Figures) -> Outcome:
 
     figures.add("join: memory of the leader before", resting, "MB")
     figures.add("join: peak memory of the leader", peak_mb([first.pid]), "MB")
-    figures.add("join: peak memory of the new node", peak_mb([second.pid]), "MB")
+    peak = peak_mb([second.pid])
+    figures.add("join: peak memory of the new node", peak, "MB")
+    figures.add("join: that over the leader's memory before", peak / resting, "x")
     return running.result()
 
 
