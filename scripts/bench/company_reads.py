@@ -166,5 +166,8 @@ READS: list[Search | Get] = [
     Get("user search, console, no hit", "{console}/users?q=nobody-has-this", 50),
     Get("user search, console, one hit", "{console}/users?q={login}", 50, b'name="user"', 1),
     Get("user search, console, many hits", "{console}/users?q=example", 50, b'name="user"', 50),
+    Get("numbered user list, many hits", "/api/v1/admin/users?search=example", 50, EMAIL, 20),
+    Get("numbered user list, role of all", "/api/v1/admin/users?role=employee", 50, EMAIL, 20),
+    Get("numbered user list, by email address", "/api/v1/admin/users?sort=email,desc", 50),
     Get("search of the console, no hit", "{console}/search?q=nobody-has-this", 50),
 ]

@@ -229,7 +229,10 @@ QUERIES = {
     },
     f"{CONSOLE}/users": [*(f"q={text}" for text in SEARCHES), "group={group}", "group={team_id}"],
     f"{CONSOLE}/check": ["permission={permission}", "who={login}", "who={login}&permission={permission}"],
-    "/api/v1/admin/users": [f"search={text}" for text in SEARCHES],
+    "/api/v1/admin/users": [
+        *(f"search={text}" for text in SEARCHES),
+        *(f"sort={order}" for order in ("username", "email", "lastLogin,desc")),
+    ],
     "/oidc/{account}/authorize": [f"client_id=portal&response_type=code&scope=openid+groups&redirect_uri={CALLBACK}"],
     "/scim/v2/Users": ["filter=userName+eq+%22{login}%22", "filter=externalId+eq+%22nobody%22"],
     "/scim/v2/Groups": ["excludedAttributes=members", "filter=displayName+eq+%22{team}%22"],

@@ -1,10 +1,11 @@
-//! Keeps the indexes that a node builds for itself: the positions of SCIM lists, and the names and ages of users.
+//! Keeps the indexes that a node builds for itself: the positions of SCIM lists, and the names, ages and last sign-ins of
+//! users.
 //!
 //! An account's index is built by the first read that needs it, brought up to date by each further one
 //! ([`crate::domain::summaries`]), and dropped when it is no longer used. Use them only within a scan ([`super::scans`]).
 //!
-//! By calculation, each user takes 2 bytes in the positions and 5 in the ages. In the names, a user takes 35 bytes and
-//! the length of the username, email address and name.
+//! By calculation, each user takes 2 bytes in the positions, 5 in the ages and 25 in the sign-ins. In the names, a user takes
+//! 43 bytes and the length of the username, email address and name.
 
 mod ages;
 mod names;
@@ -20,7 +21,7 @@ use super::App;
 use super::read_budget::run_unmetered;
 use super::scans::start_unqueued;
 use crate::domain::directory::listing::{Counts, Listed};
-use crate::domain::summaries::Summaries;
+use crate::domain::summaries::{SignIns, Summaries};
 use crate::domain::{AccountId, Read, Rejection};
 use ages::AgeIndex;
 pub(super) use names::{NameIndex, SortKey};
@@ -32,6 +33,7 @@ pub struct Indexes {
     groups: PerAccount<usize>,
     names: PerAccount<Arc<names::Names>>,
     ages: PerAccount<ages::Ages>,
+    sign_ins: PerAccount<SignIns>,
 }
 
 /// An index is dropped if it was not used for a whole period.
@@ -65,8 +67,18 @@ impl Indexes {
         self.ages.update(account, |earlier| earlier.update_users(rows, account, ages::Ages::of)).map(AgeIndex)
     }
 
+    /// The last sign-ins of the users in `rows`.
+    pub(super) fn sign_ins(
+        &self,
+        rows: &dyn Read,
+        account: AccountId,
+    ) -> Result<Arc<Summaries<SignIns>>, Rejection> {
+        self.sign_ins.update(account, |earlier| earlier.update_sign_ins(rows, account))
+    }
+
     fn drop_idle(&self) {
         self.ages.drop_idle();
+        self.sign_ins.drop_idle();
         self.users.drop_idle();
         self.groups.drop_idle();
         self.names.drop_idle();

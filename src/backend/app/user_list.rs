@@ -5,8 +5,8 @@
 //! Run it as a scan ([`super::scans`]). It keeps only a sort key of each user, and reads the users of the page
 //! again.
 //!
-//! For accounts with more than [`MANY`] users, this takes too long. [`App::list_users_by_number`] reads fewer for a search, and
-//! for the order of creation. Other lists are in the order of logins, begin at a place in that order, and read a limited number of
+//! For accounts with more than [`MANY`] users, this takes too long. [`App::list_users_by_number`] then counts and sorts in
+//! the node's indexes. Other lists are in the order of logins, begin at a place in that order, and read a limited number of
 //! users for each page: [`App::list_users`].
 //!
 //! # When a search uses the index
@@ -14,6 +14,8 @@
 //! ([`super::indexes`]).
 
 mod attributes;
+mod indexed;
+mod selection;
 #[cfg(test)]
 mod tests;
 
@@ -37,6 +39,7 @@ use crate::domain::{
     effective, factor, group, lockout, membership,
 };
 pub use attributes::{AttributeCatalog, AttributeColumns, AttributeFilter, AttributeTexts};
+use selection::{Key, Selection};
 
 /// The maximum number of users that are searched and sorted as a whole.
 pub const MANY: usize = 20_000;
@@ -144,12 +147,6 @@ pub struct Part {
     pub next: Option<Place>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Key {
-    Time(Timestamp),
-    Text(String),
-}
-
 impl App {
     /// The first matching users after a place in the order of logins, at most `size`.
     pub async fn list_users(
@@ -210,30 +207,6 @@ impl Listing {
         self.select((rows, account), chunks, now)
     }
 
-    /// The same as [`Self::read_all`], from fewer users if an index can rule out the others.
-    fn read_indexed(
-        &self,
-        (rows, account): (&dyn Read, AccountId),
-        indexes: &Indexes,
-        now: Timestamp,
-    ) -> Result<NumberedPage, Rejection> {
-        if let Some(text) = self.wanted.indexed_search() {
-            let names = indexes.names(rows, account)?;
-            let found =
-                names.search(text, None).map(|hit| user::find(rows, account, hit.id).map(Vec::from_iter));
-            return self.select((rows, account), found, now);
-        }
-        if !self.wanted.is_empty() || self.order != Order::CreatedAt {
-            return self.read_all((rows, account), now);
-        }
-
-        let ages = indexes.ages(rows, account)?;
-        let blocks = ages.first_blocks(self.skipped.saturating_add(self.size), self.is_descending);
-        let chunks = blocks.iter().map(|block| user::list(rows, account, block.after, block.count));
-        let (users, _) = self.select((rows, account), chunks, now)?;
-        Ok((users, ages.total()))
-    }
-
     /// The page among these users.
     fn select(
         &self,
@@ -241,47 +214,30 @@ impl Listing {
         chunks: impl Iterator<Item = Result<Vec<Stored<User>>, Rejection>>,
         now: Timestamp,
     ) -> Result<NumberedPage, Rejection> {
-        let mut found: Vec<(Key, UserId)> = Vec::new();
+        let mut selection = Selection::new(self);
         for chunk in chunks {
             for Stored { value: user, .. } in chunk? {
                 if self.wanted.has(rows, account, &user, now)? {
-                    found.push((self.key(rows, account, &user)?, user.id));
+                    selection.add(self.key(rows, account, &user)?, user.id);
                 }
             }
         }
-
-        // Only the users up to the end of the page are sorted.
-        let total = found.len();
-        let end = self.skipped.saturating_add(self.size);
-        let order = |one: &(Key, UserId), other: &(Key, UserId)| {
-            if self.is_descending { other.cmp(one) } else { one.cmp(other) }
-        };
-        if end < total {
-            found.select_nth_unstable_by(end, order);
-            found.truncate(end);
-        }
-        found.sort_unstable_by(order);
-
-        let mut users = Vec::new();
-        for (_, id) in found.iter().skip(self.skipped) {
-            users.extend(user::find(rows, account, *id)?);
-        }
-        Ok((users, total))
+        selection.read_page(rows, account)
     }
 
-    fn key(&self, rows: &dyn Read, account: AccountId, user: &User) -> Result<Key, Rejection> {
+    fn key(&self, rows: &dyn Read, account: AccountId, user: &User) -> Result<Key<'static>, Rejection> {
         Ok(match self.order {
             Order::CreatedAt => Key::Time(user.created_at),
             Order::LastSignIn => {
                 Key::Time(lockout::find(rows, account, user.id)?.last_success.unwrap_or_default())
             }
-            Order::Name => Key::Text(user.login().to_lowercase()),
+            Order::Name => Key::from(user.login().to_lowercase()),
             Order::FullName => {
                 let name = full_name(user);
                 let name = if name.trim().is_empty() { user.login() } else { name };
-                Key::Text(name.to_lowercase())
+                Key::from(name.to_lowercase())
             }
-            Order::Email => Key::Text(user.email.as_ref().map_or_default(Email::folded)),
+            Order::Email => Key::from(user.email.as_ref().map_or_default(Email::folded)),
         })
     }
 }
@@ -396,7 +352,7 @@ impl Wanted {
             let is_in_part = |key: SortKey<'_>| {
                 after.is_none_or(|after| key > SortKey::from(after)) && last.is_none_or(|last| key < last)
             };
-            if !hit.key.is_none_or(is_in_part) {
+            if !hit.key().is_none_or(is_in_part) {
                 continue;
             }
 

@@ -1,17 +1,19 @@
 //! Memberships: the roles that were assigned to a principal directly. [`crate::effective`] adds those of its groups.
 
+use std::ops::ControlFlow;
+
 use serde::{Deserialize, Serialize};
 
 use crate::binding::{self, Grantee};
 use crate::end_date;
 use crate::openid::options;
 use crate::operator;
-use crate::rows::void::Range;
-use crate::rows::{joined, tables};
+use crate::rows::void::{Range, read_visible};
+use crate::rows::{check_available, joined, tables};
 use crate::user::attributes;
 use crate::{
-    AccountId, Context, Noun, Permission, Principal, Read, Rejection, Reply, RoleName, Timestamp, directory,
-    group, purge, role, subject,
+    AccountId, Context, Noun, Permission, Principal, Read, Rejection, Reply, RoleName, Timestamp, UserId,
+    directory, group, purge, role, subject,
 };
 
 /// Membership of a principal in a role or a group. The role need not exist: then the membership grants nothing
@@ -152,6 +154,21 @@ pub fn members_of(
     members.map(|member| member.ok_or(Rejection::Damaged)).collect()
 }
 
+/// All users with the role, by ID. Much faster than [`members_of`], because it copies no keys.
+pub fn list_user_ids(rows: &dyn Read, account: AccountId, role: &RoleName) -> Result<Vec<UserId>, Rejection> {
+    check_available(rows, account)?;
+    let prefix = tables::ROLE_MEMBER.key(account, &joined(role.as_str().as_bytes(), &[Principal::USER_TAG]));
+
+    let mut users = Vec::new();
+    read_visible(rows, account, tables::ROLE_MEMBER.tag(), |rows| {
+        rows.scan(&prefix, None, &mut |key, _| {
+            users.extend(key.last_chunk().map(|id| UserId::new(uuid::Uuid::from_bytes(*id))));
+            ControlFlow::Continue(())
+        });
+    });
+    Ok(users)
+}
+
 pub(crate) fn assign(
     context: &mut Context<'_>,
     principal: &Principal,
@@ -286,7 +303,6 @@ mod tests {
 
     use super::*;
     use crate::testing::MemoryRows;
-    use crate::{Timestamp, UserId};
 
     #[test]
     fn permissions_are_those_of_all_roles_and_of_no_other() {

@@ -72,7 +72,8 @@ impl Search {
     }
 }
 
-/// Appends the text in which a search looks for its words. It begins with the user's login; one in ASCII is only lowercased.
+/// Appends the text in which a search looks for its words. It begins with the username and the email address, each
+/// followed by a space. ASCII is only lowercased.
 pub fn fold_user(user: &UserRef<'_>, into: &mut String) {
     let other_name = user.name.and_then(respell_host);
     let other_email = user.email.and_then(respell_host);

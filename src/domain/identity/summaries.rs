@@ -1,16 +1,18 @@
-//! Summarizes an account's users or groups, block by block of the store: the basis of a node's indexes.
+//! Summarizes an account's users, groups or sign-ins, block by block of the store: the basis of a node's indexes.
 //!
 //! # Why
 //! An update reads only the blocks that were written since the last one. So the summaries are exact at any revision, although
 //! no command maintains them and no row stores them. Blocks differ between nodes, so `apply` must not use them.
 
 use std::ops::ControlFlow;
+use std::sync::Arc;
 
 use uuid::Uuid;
 
-use crate::rows::{Block, check_available, tables};
+use crate::lockout::Attempts;
+use crate::rows::{Block, check_available, from_bytes, tables};
 use crate::user::list::UserRef;
-use crate::{AccountId, Read, Rejection};
+use crate::{AccountId, Read, Rejection, Timestamp, UserId};
 
 /// A summary of each block of one table, in the order of IDs.
 #[derive(Clone, Debug)]
@@ -25,8 +27,11 @@ struct Summary<T> {
     value: T,
 }
 
-/// Summarizes the stored values of one block.
-type Summarize<'f, T> = &'f dyn Fn(&[&[u8]]) -> Result<T, Rejection>;
+/// The users of a block who have signed in, by ID, each with the time of the last sign-in.
+pub type SignIns = Arc<[(UserId, Timestamp)]>;
+
+/// Summarizes the IDs and stored values of one block.
+type Summarize<'f, T> = &'f dyn Fn(&[(Uuid, &[u8])]) -> Result<T, Rejection>;
 
 /// The number of rows in a summary, if they are not stored in blocks.
 const LOOSE_ROWS: usize = if cfg!(test) { 3 } else { 64 };
@@ -48,7 +53,7 @@ impl<T: Clone> Summaries<T> {
         check_available(rows, account)?;
         self.update(rows, &tables::USER.key(account, &[]), &|values| {
             let mut users = Vec::with_capacity(values.len());
-            for value in values {
+            for (_, value) in values {
                 users.push(UserRef::decode(value)?);
             }
             Ok(summarize(&users))
@@ -92,6 +97,21 @@ impl<T: Clone> Summaries<T> {
     }
 }
 
+impl Summaries<SignIns> {
+    /// The last sign-ins in `rows`.
+    pub fn update_sign_ins(&self, rows: &dyn Read, account: AccountId) -> Result<Self, Rejection> {
+        check_available(rows, account)?;
+        self.update(rows, &tables::ATTEMPTS.key(account, &[]), &|values| {
+            let mut sign_ins = Vec::with_capacity(values.len());
+            for (id, value) in values {
+                let attempts: Attempts = from_bytes(value)?;
+                sign_ins.extend(attempts.last_success.map(|at| (UserId::new(*id), at)));
+            }
+            Ok(sign_ins.into())
+        })
+    }
+}
+
 /// Takes the summary from `earlier` if the block is unchanged, and advances `earlier` past the block. `None` if the block has
 /// only rows of other tables.
 fn summarize_block<T: Clone>(
@@ -116,7 +136,7 @@ fn summarize_block<T: Clone>(
         return Ok(Some(unchanged.clone()));
     }
 
-    let values: Vec<&[u8]> = rows.iter().map(|(_, row)| row.value).collect();
+    let values = with_ids(rows.iter().map(|(key, row)| (*key, row.value)))?;
     Ok(Some(Summary { block: id, last, value: summarize(&values)? }))
 }
 
@@ -135,10 +155,20 @@ fn summarize_loose_rows<T>(
         });
         let Some((key, _)) = chunk.last() else { return Ok(summaries) };
 
-        let values: Vec<&[u8]> = chunk.iter().map(|(_, value)| value.as_slice()).collect();
+        let values = with_ids(chunk.iter().map(|(key, value)| (key.as_slice(), value.as_slice())))?;
         summaries.push(Summary { block: None, last: id_in(key)?, value: summarize(&values)? });
         after = Some(key.clone());
     }
+}
+
+fn with_ids<'r>(
+    rows: impl ExactSizeIterator<Item = (&'r [u8], &'r [u8])>,
+) -> Result<Vec<(Uuid, &'r [u8])>, Rejection> {
+    let mut values = Vec::with_capacity(rows.len());
+    for (key, value) in rows {
+        values.push((id_in(key)?, value));
+    }
+    Ok(values)
 }
 
 fn id_in(key: &[u8]) -> Result<Uuid, Rejection> {

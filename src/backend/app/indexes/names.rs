@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use memchr::memmem::Finder;
 
-use crate::domain::UserId;
 use crate::domain::search::{Search, fold_user};
 use crate::domain::summaries::Summaries;
 use crate::domain::user::UserStatus;
 use crate::domain::user::list::{Place, UserRef};
+use crate::domain::{Timestamp, UserId};
 
 /// The names of all users of an account, at one revision.
 pub(in crate::app) struct NameIndex(pub(super) Arc<Summaries<Arc<Names>>>);
@@ -20,8 +20,8 @@ pub(in crate::app) struct NameIndex(pub(super) Arc<Summaries<Arc<Names>>>);
 /// A user who has all words of a search.
 pub(in crate::app) struct Hit<'i> {
     pub(in crate::app) id: UserId,
-    /// `None` for a login outside ASCII, whose folded form sorts differently.
-    pub(in crate::app) key: Option<SortKey<'i>>,
+    entry: &'i Entry,
+    text: &'i [u8],
 }
 
 /// A borrowed [`Place`], with the same order.
@@ -40,11 +40,14 @@ pub(super) struct Names {
 
 struct Entry {
     id: UserId,
+    created_at: Timestamp,
     /// Where the user's part of the text ends.
     end: u32,
     has_name: bool,
     /// The length of the login, with which that part begins; 0 if it is not ASCII.
     login_bytes: u8,
+    /// The length of the email address; 0 without one. `None` if it or the login is not ASCII.
+    email_bytes: Option<u8>,
 }
 
 impl NameIndex {
@@ -58,6 +61,29 @@ impl NameIndex {
         let blocks = self.0.blocks().skip_while(move |(last, _)| Some(UserId::new(*last)) <= after);
         let hits = blocks.flat_map(move |(_, names)| names.search(&finders));
         hits.filter(move |hit| Some(hit.id) > after)
+    }
+}
+
+impl<'i> Hit<'i> {
+    pub(in crate::app) const fn created_at(&self) -> Timestamp {
+        self.entry.created_at
+    }
+
+    /// The login in lower case. `None` for one outside ASCII, whose folded form sorts differently.
+    pub(in crate::app) fn login(&self) -> Option<&'i [u8]> {
+        self.text.get(..usize::from(self.entry.login_bytes)).filter(|login| !login.is_empty())
+    }
+
+    /// The same for the email address, which is empty if the user has none.
+    pub(in crate::app) fn email(&self) -> Option<&'i [u8]> {
+        let start = if self.entry.has_name { usize::from(self.entry.login_bytes) + 1 } else { 0 };
+        self.text.get(start..start + usize::from(self.entry.email_bytes?))
+    }
+
+    /// The user's [`Place`], if [`Self::login`] is known.
+    pub(in crate::app) fn key(&self) -> Option<SortKey<'i>> {
+        let login = self.login()?;
+        Some(if self.entry.has_name { SortKey::Name(login) } else { SortKey::Email(login) })
     }
 }
 
@@ -77,12 +103,14 @@ impl Names {
         for user in users.iter().filter(|user| user.status != UserStatus::Deleted) {
             fold_user(user, &mut text);
 
-            let login = user.name.or(user.email).filter(|login| login.is_ascii());
+            let login_bytes = user.name.or(user.email).and_then(measure_ascii);
             entries.push(Entry {
                 id: user.id,
+                created_at: user.created_at,
                 end: u32::try_from(text.len()).unwrap_or(u32::MAX),
                 has_name: user.name.is_some(),
-                login_bytes: login.and_then(|login| u8::try_from(login.len()).ok()).unwrap_or(0),
+                login_bytes: login_bytes.unwrap_or(0),
+                email_bytes: login_bytes.and_then(|_| measure_ascii(user.email.unwrap_or_default())),
             });
         }
         Self { text: text.as_bytes().into(), users: entries.into() }
@@ -95,6 +123,9 @@ impl Names {
             return hits;
         }
 
+        hits.reserve(self.users.len());
+        let first_bytes = words.first().map_or(0, |word| word.needle().len());
+        let others = words.get(1..).unwrap_or_default();
         let mut start = 0;
         let mut next_match = None;
         for user in &self.users {
@@ -102,7 +133,9 @@ impl Names {
             let at = *next_match.get_or_insert_with(|| self.find_from(start, words.first()));
             if at < end {
                 let text = self.text.get(start..end).unwrap_or_default();
-                hits.extend(has_all(text, words).then(|| user.hit(text)));
+                if at + first_bytes <= end && has_all(text, others) {
+                    hits.push(Hit { id: user.id, entry: user, text });
+                }
                 next_match = None;
             }
             start = end;
@@ -118,12 +151,8 @@ impl Names {
     }
 }
 
-impl Entry {
-    fn hit<'i>(&self, text: &'i [u8]) -> Hit<'i> {
-        let login = text.get(..usize::from(self.login_bytes)).filter(|login| !login.is_empty());
-        let key = login.map(|login| if self.has_name { SortKey::Name(login) } else { SortKey::Email(login) });
-        Hit { id: self.id, key }
-    }
+fn measure_ascii(text: &str) -> Option<u8> {
+    u8::try_from(text.len()).ok().filter(|_| text.is_ascii())
 }
 
 fn has_all(text: &[u8], words: &[Finder<'_>]) -> bool {

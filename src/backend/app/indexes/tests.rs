@@ -143,7 +143,10 @@ fn assert_like_a_scan(indexes: &Indexes, rows: &View) {
             assert!(hits.iter().map(|hit| hit.id).eq(expected.iter().map(|user| user.id)), "{search:?}");
             for (hit, user) in hits.iter().zip(expected) {
                 let place = Place::of(user);
-                assert_eq!(hit.key, user.login().is_ascii().then(|| SortKey::from(&place)));
+                assert_eq!(hit.key(), user.login().is_ascii().then(|| SortKey::from(&place)));
+                let email = user.email.as_ref().map_or_default(Email::folded);
+                assert_eq!(hit.email(), user.login().is_ascii().then_some(email.as_bytes()));
+                assert_eq!(hit.created_at(), user.created_at);
             }
         }
     }

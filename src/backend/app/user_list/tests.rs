@@ -1,12 +1,20 @@
+use conclave_cluster::state::{State as Store, count_rows_read};
+
 use super::*;
 use crate::domain::account::NewAccount;
 use crate::domain::console::ConsoleCommand;
 use crate::domain::key::{KeyAlgorithm, NewSigningKey};
+use crate::domain::level::LEVEL;
+use crate::domain::role::NewRole;
+use crate::domain::session::{Grant, NewRefresh, NewSession, Proof};
 use crate::domain::testing::MemoryRows;
 use crate::domain::user::deletion::DeletionCommand;
 use crate::domain::user::list::{changed_at, was_disabled};
 use crate::domain::user::{NewUser, UserStatus};
-use crate::domain::{Action, Actor, Command, Label, Origin, PasswordHash, Sealed, UserName};
+use crate::domain::{
+    Action, Actor, Command, Label, Lifetime, Origin, PasswordHash, Sealed, SessionId, UserName,
+};
+use crate::replica;
 
 const NOW: Timestamp = Timestamp(1_000);
 
@@ -31,14 +39,73 @@ fn new(number: u128, name: Option<&str>, email: Option<&str>) -> NewUser {
     }
 }
 
-/// Six users: `ann`, `ben`, `carl`, who is disabled, `dora`, `eve@x.example` and the root user `root@x.example`.
-fn rows() -> MemoryRows {
-    let mut rows = MemoryRows::default();
+fn create_account() -> Action {
     let private = Sealed::new(Vec::new());
     let algorithm = KeyAlgorithm::EdDsa;
     let key = NewSigningKey { id: "k".to_owned(), algorithm, public: Vec::new(), private };
-    let root = new(6, None, Some("root@x.example"));
-    apply(&mut rows, Action::CreateAccount(NewAccount { root, key }));
+    Action::CreateAccount(NewAccount { root: new(6, None, Some("root@x.example")), key })
+}
+
+fn role(name: &str) -> RoleName {
+    RoleName::parse(name).unwrap()
+}
+
+fn create_role(name: &str) -> Action {
+    Action::CreateRole(NewRole { name: role(name), description: None, permissions: [].into() })
+}
+
+/// Two in three have the role `staff`, and the user 11 also has `staff-lead`.
+fn employee(number: u64, name: Option<&str>, email: Option<&str>) -> NewUser {
+    let roles = [("staff", !number.is_multiple_of(3)), ("staff-lead", number == 11)];
+    let roles = roles.into_iter().filter(|(_, has)| *has).map(|(name, _)| role(name)).collect();
+    NewUser { roles, ..new(u128::from(number), name, email) }
+}
+
+/// 390 more users with all kinds of logins. Some are deleted, and some have signed in.
+fn many_rows() -> MemoryRows {
+    let mut rows = rows();
+    apply(&mut rows, create_role("staff"));
+    apply(&mut rows, create_role("staff-lead"));
+    let apply_at = |rows: &mut MemoryRows, ms: u64, by, action| {
+        let command =
+            Command { account: account(), by, origin: Origin::default(), expect: Vec::new(), action };
+        rows.apply(Timestamp(NOW.0 + ms), &command).unwrap();
+    };
+
+    for number in 10..400_u64 {
+        let scattered = number * 37 % 401;
+        let (name, email) = match number % 4 {
+            0 => (Some(format!("User{number}")), None),
+            1 => (None, Some(format!("User{scattered}@x.example"))),
+            2 => (None, Some(format!("\u{e9}user{scattered}@x.example"))),
+            _ => (Some(format!("user{number}")), Some(format!("{scattered}@x.example"))),
+        };
+        let user = employee(number, name.as_deref(), email.as_deref());
+        apply_at(&mut rows, number * 151 % 211, Actor::System, Action::CreateUser(user));
+    }
+    for number in (10..400_u64).step_by(5) {
+        let id = uuid::Uuid::from_u128(u128::from(number));
+        let (user, lifetime) = (UserId::new(id), Lifetime::from_secs(900));
+        let revision = user::find_password(&rows, account(), user).unwrap().unwrap().revision;
+        let session = NewSession {
+            id: SessionId::new(id),
+            proof: Proof::Password { user, revision },
+            refresh: NewRefresh::None,
+            lifetime,
+            grant: Grant::native(lifetime),
+        };
+        apply_at(&mut rows, 300 + number * 13 % 47, Actor::Anonymous, Action::OpenSession(session));
+    }
+    for number in (10..400).step_by(7) {
+        apply(&mut rows, Action::DeleteUser { user: UserId::new(uuid::Uuid::from_u128(number)) });
+    }
+    rows
+}
+
+/// Six users: `ann`, `ben`, `carl`, who is disabled, `dora`, `eve@x.example` and the root user `root@x.example`.
+fn rows() -> MemoryRows {
+    let mut rows = MemoryRows::default();
+    apply(&mut rows, create_account());
     for (number, name, email) in [
         (5, Some("ann"), Some("meyer@x.example")),
         (4, Some("ben"), None),
@@ -103,29 +170,60 @@ fn all_parts_together_have_each_user_who_is_wanted_once() {
 
 #[test]
 fn an_index_gives_the_same_numbered_pages_as_reading_all_users() {
-    let (mut rows, indexes) = (rows(), Indexes::default());
-    for number in 10..400_u64 {
-        let user = new(u128::from(number), Some(&format!("user{number}")), None);
-        let (account, by, origin) = (account(), Actor::System, Origin::default());
-        let command = Command { account, by, origin, expect: Vec::new(), action: Action::CreateUser(user) };
-        rows.apply(Timestamp(NOW.0 + number * 151 % 211), &command).unwrap();
-    }
-    for number in (10..400).step_by(7) {
-        apply(&mut rows, Action::DeleteUser { user: UserId::new(uuid::Uuid::from_u128(number)) });
-    }
-
+    let (rows, indexes) = (many_rows(), Indexes::default());
     let place: (&dyn Read, AccountId) = (&rows, account());
-    for search in [None, Some(Search::new("user1"))] {
-        for is_descending in [false, true] {
-            let wanted = Wanted { search: search.clone(), ..Wanted::default() };
-            let whole = Listing { wanted, order: Order::CreatedAt, is_descending, skipped: 0, size: 400 };
-            let (all, total) = whole.read_all(place, NOW).unwrap();
 
-            for (skipped, size) in [(0, 1), (0, 3), (2, 2), (100, 20), (330, 20), (usize::MAX, 20)] {
+    for (search, name) in [
+        (None, None),
+        (Some("user1"), None),
+        (Some("example 1"), None),
+        (None, Some("staff")),
+        (Some("user1"), Some("staff")),
+        (None, Some("staff-lead")),
+    ] {
+        let wanted = Wanted { search: search.map(Search::new), role: name.map(role), ..Wanted::default() };
+        let orders = [Order::CreatedAt, Order::LastSignIn, Order::Name, Order::FullName, Order::Email];
+        for (order, is_descending) in orders.into_iter().flat_map(|order| [(order, false), (order, true)]) {
+            let whole = Listing { wanted: wanted.clone(), order, is_descending, skipped: 0, size: 400 };
+            let (all, total) = whole.read_all(place, NOW).unwrap();
+            assert!(total > 0 && all.len() == total, "{whole:?}");
+
+            for (skipped, size) in [(0, 0), (0, 1), (2, 2), (5, 60), (330, 20), (usize::MAX, 20)] {
                 let expected = all.iter().skip(skipped).take(size).cloned().collect();
-                let page = Listing { skipped, size, ..whole.clone() }.read_indexed(place, &indexes, NOW);
-                assert_eq!(page, Ok((expected, total)), "{size} from {skipped}");
+                let listing = Listing { skipped, size, ..whole.clone() };
+                assert_eq!(listing.read_indexed(place, &indexes, NOW), Ok((expected, total)), "{listing:?}");
             }
+        }
+    }
+}
+
+#[test]
+fn a_numbered_page_reads_only_its_users_and_the_members_of_its_role() {
+    let (mut store, indexes) = (Store::default(), Indexes::default());
+    replica::testing::apply(&mut store, AccountId::CLUSTER, Action::RaiseLevel { to: LEVEL });
+    let users = (10..910).map(|number| employee(number, None, Some(&format!("u{number}@x.example"))));
+    let actions = [create_account(), create_role("staff"), create_role("staff-lead")];
+    for action in actions.into_iter().chain(users.map(Action::CreateUser)) {
+        replica::testing::apply(&mut store, account(), action);
+    }
+
+    let rows = store.view();
+    for (search, name, members) in [
+        (None, None, 0),
+        (Some("example"), None, 0),
+        (None, Some("staff"), 600),
+        (None, Some("staff-lead"), 1),
+    ] {
+        let wanted = Wanted { search: search.map(Search::new), role: name.map(role), ..Wanted::default() };
+        for order in [Order::CreatedAt, Order::LastSignIn, Order::Name, Order::Email] {
+            let listing =
+                Listing { wanted: wanted.clone(), order, is_descending: true, skipped: 400, size: 20 };
+            let read = || drop(listing.read_indexed((&rows, account()), &indexes, NOW).unwrap());
+            read();
+
+            // Blocks at the ends of a table may belong to other tables, and are read each time.
+            let count = count_rows_read(read);
+            assert!(count < members + 300, "{count} rows for {listing:?}");
         }
     }
 }
