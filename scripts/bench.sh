@@ -38,7 +38,7 @@
 #
 # groups also compares checks of a user without groups with those of an earlier release, if OLD=FILE is its binary.
 # import_rate does the same for an import of USERS (1000000), and gap for the pause after a killed leader.
-# So do decisions, keycloak, leases, and writes with its WRITERS (1,16,64,256).
+# So do decisions, keycloak, leases, rolling, and writes with its WRITERS (1,16,64,256).
 # bindings compares a node that has BINDINGS (1000000) role bindings with one that has 1000.
 #
 # decisions compares AuthZEN evaluations with those of OPA's server, which micromamba installs from conda-forge. Its large

@@ -27,6 +27,8 @@ pub(crate) struct Observed {
     pub(crate) responded_at: Option<Instant>,
     /// When it last accepted a heartbeat of this node, and for which term.
     acknowledged: Option<(VoteRecord, Instant)>,
+    /// Whether a heartbeat has failed since then.
+    has_missed_heartbeat: bool,
     /// When this node sent it the first heartbeat of a term.
     addressed: Option<(VoteRecord, Instant)>,
     /// When its rejection of entries or a snapshot was last logged.
@@ -97,11 +99,18 @@ impl Peers {
         is_due
     }
 
-    /// Records that a member has accepted a heartbeat. Returns when it did so before.
+    pub(crate) fn record_missed_heartbeat(&self, node: NodeId) {
+        if let Some(observed) = self.observed().get_mut(&node) {
+            observed.has_missed_heartbeat = true;
+        }
+    }
+
+    /// Records that a member has accepted a heartbeat. Returns when it did so before, unless it has missed one since.
     pub(crate) fn record_acknowledgement(&self, node: NodeId, vote: VoteRecord) -> Option<Instant> {
         let mut all = self.observed();
         let observed = all.entry(node).or_default();
-        let before = observed.acknowledged_at(vote);
+        let has_missed = std::mem::take(&mut observed.has_missed_heartbeat);
+        let before = observed.acknowledged_at(vote).filter(|_| !has_missed);
         observed.responded_at = Some(Instant::now());
         observed.acknowledged = Some((vote, Instant::now()));
         before

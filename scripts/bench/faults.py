@@ -61,15 +61,15 @@ def gap(bench):
 
 
 @contextlib.contextmanager
-def under_load(table, account, cluster):
+def under_load(table, account, cluster, prefix=""):
     with Writers(account, [node.url for node in cluster.nodes]) as writers:
         time.sleep(2)
         yield
         time.sleep(1)
-    table.add(f"{WRITERS} writers through all nodes", [writers.saw], failures=writers.failures)
-    table.add("writes that failed on two nodes in turn", ratio=writers.failed, at_most=0, unit="")
-    table.add("writes that were tried twice", ratio=writers.retried, unit=f"of {writers.saw.requests:,}")
-    table.add("longest time without an answer", ratio=1000 * writers.longest_gap, unit="ms")
+    table.add(f"{prefix}{WRITERS} writers through all nodes", [writers.saw], failures=writers.failures)
+    table.add(f"{prefix}writes that failed on two nodes in turn", ratio=writers.failed, at_most=0, unit="")
+    table.add(f"{prefix}writes that were tried twice", ratio=writers.retried, unit=f"of {writers.saw.requests:,}")
+    table.add(f"{prefix}longest time without an answer", ratio=1000 * writers.longest_gap, unit="ms")
 
 
 def handover(bench):
@@ -82,14 +82,20 @@ def handover(bench):
     table.finish()
 
 
-def rolling(bench):
-    table = Table("rolling", "each of three nodes is stopped with SIGTERM and restarted")
+def measure_rolling(bench, table, prefix):
     with Cluster(bench, bench.port) as cluster:
-        with under_load(table, seed.account(cluster.leader().url), cluster):
+        with under_load(table, seed.account(cluster.leader().url), cluster, prefix):
             for node in cluster.nodes:
                 node.end()
                 node.start()
                 node.wait()
+
+
+def rolling(bench):
+    table = Table("rolling", "each of three nodes is stopped with SIGTERM and restarted")
+    if earlier := find_earlier(bench):
+        measure_rolling(earlier, table, "old: ")
+    measure_rolling(bench, table, "")
     table.finish()
 
 

@@ -70,8 +70,10 @@ async fn lead(core: &Arc<Core>, vote: VoteRecord) {
 }
 
 async fn send_heartbeat(core: Weak<Core>, node: NodeId, vote: VoteRecord, _slot: OwnedSemaphorePermit) {
-    let Some(answer) = ask(&core, node, vote).await else { return };
+    let answer = ask(&core, node, vote).await;
     let Some(core) = core.upgrade() else { return };
+    // A restart can be shorter than a lease. The member would then get no entries until replication's backoff ends.
+    let Some(answer) = answer else { return core.peers.record_missed_heartbeat(node) };
 
     if answer == AppendAnswer::Success {
         let before = core.peers.record_acknowledgement(node, vote);

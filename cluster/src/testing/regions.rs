@@ -120,6 +120,25 @@ fn a_follower_catches_up_as_fast_as_its_link_allows_by_log_and_by_snapshot() {
     }
 }
 
+/// Replication's backoff doubles from 20 ms, so some of these restarts end early in a long pause.
+#[test]
+fn a_follower_catches_up_within_a_heartbeat_after_a_short_restart() {
+    tell(&Setup::of(3), async |world| {
+        let leader = move_leader(&world, 1).await;
+        for down_ms in [100, 130, 160, 190] {
+            world.crash(NodeId(3));
+            let writing = async { put(&leader, 10).await.unwrap() };
+            future::join(writing, time::sleep(Duration::from_millis(down_ms))).await;
+
+            world.start(NodeId(3)).await.unwrap();
+            let (back, revision) = (world.node(NodeId(3)).unwrap(), leader.view().revision());
+            let took_ms = wait_ms("all rows", || back.view().revision() >= revision).await;
+            assert!(took_ms <= 90, "{took_ms} ms after a restart of {down_ms} ms");
+            time::sleep(Duration::from_secs(2)).await;
+        }
+    });
+}
+
 #[test]
 fn a_distant_learner_of_a_busy_leader_is_healthy_and_can_become_a_voter() {
     let distance = Distance { round_trips_ms: [150, 150, 0], ..REGIONS };
