@@ -1,4 +1,7 @@
-"""Client credentials at the OpenID Provider: their rate with each algorithm, and the memory of a node under that load."""
+"""Client credentials at the OpenID Provider: their rate with each algorithm, and the memory of a node under that load.
+
+`ours` opens a session for each token, and `shared` is the same binary with shared sessions.
+"""
 
 import dataclasses
 import os
@@ -23,6 +26,7 @@ LIVE = int(os.environ.get("LIVE", "100000"))
 # Within this time, a node moves old audit records to files.
 ARCHIVED_S = 12
 REFRESH = "confidential refresh"
+SHARED = {"shared_sessions": True}
 
 
 def signed_with(algorithm: str) -> Callable[[Any], bool]:
@@ -32,7 +36,7 @@ def signed_with(algorithm: str) -> Callable[[Any], bool]:
 class Subject:
     """The cluster of one binary, and its token requests by label."""
 
-    def __init__(self, cluster: Any) -> None:
+    def __init__(self, cluster: Any, **settings: object) -> None:
         self.cluster, self.url = cluster, cluster.leader().url
         account = seed.account(self.url)
         provider = Provider(self.url, account, f"/oidc/{account.id}")
@@ -40,7 +44,7 @@ class Subject:
         for algorithm in ("ES256", "RS256"):
             service = {"name": f"job-{algorithm.lower()}", "roles": ["deployer"]}
             expect(201, self.url, "POST", f"{account.base}/service-accounts", account.root, service)
-            client = provider.client(service_account=service["name"], algorithm=algorithm)
+            client = provider.client(service_account=service["name"], algorithm=algorithm, **settings)
             self.asks[algorithm] = provider.granting(client, signed_with(algorithm), grant_type="client_credentials")
         client = provider.client()
         provider.sign_in()
@@ -77,7 +81,7 @@ def memory(figures: Figures, name: str, subject: Subject) -> tuple[float, float]
     issued, after = subject.issue(max(1, LIVE // 2 + LIVE - first))
     each = (after - before) * 2**20 / issued
     figures.add(f"{name}: live tokens", first + issued, "")
-    figures.add(f"{name}: memory of a node under token load", after, "MB", at_most=80)
+    figures.add(f"{name}: memory of a node under token load", after, "MB", at_most=70)
     # The rest is pages of the binary, whose number depends on how it was built.
     anonymous = statistics.mean(status_mb(pid, "RssAnon") for pid in subject.cluster.pids)
     figures.add(f"{name}: anonymous part of that memory", anonymous, "MB")
@@ -86,12 +90,15 @@ def memory(figures: Figures, name: str, subject: Subject) -> tuple[float, float]
 
 
 def credentials(bench: Any) -> None:
-    benches = {"ours": bench}
+    benches = {"ours": bench, "shared": dataclasses.replace(bench, port=bench.port + 20)}
     if other := os.environ.get("BESIDE"):
         benches["other"] = dataclasses.replace(bench, binary=Path(other).resolve(), port=bench.port + 10)
     figures = Figures("credentials", f"client credentials with {CONNECTIONS} connections to the leader of three nodes")
     with ExitStack() as stack:
-        subjects = {name: Subject(stack.enter_context(Cluster(one, one.port, **CHEAP))) for name, one in benches.items()}
+        subjects = {
+            name: Subject(stack.enter_context(Cluster(one, one.port, **CHEAP)), **(SHARED if name == "shared" else {}))
+            for name, one in benches.items()
+        }
         used = {name: memory(figures, name, subject) for name, subject in subjects.items()}
         loads = {f"{name}: {label}": partial(one.load, label) for name, one in subjects.items() for label in one.asks}
         seen = rounds({"bare signatures": signatures, **loads})
@@ -101,10 +108,10 @@ def credentials(bench: Any) -> None:
             figures.table.add(f"{name}: {REFRESH}", refresh)
             figures.add(f"{name}: ES256 to a {REFRESH}", ratio(es256, refresh), "x", es256, at_least=0.5)
             bare = ratio(rs256, seen["bare signatures"])
-            figures.add(f"{name}: RS256 to the bare signatures", bare, "x", rs256, at_least=0.7)
+            figures.add(f"{name}: RS256 to the bare signatures", bare, "x", rs256, at_least=0.85)
         if other:
             # At the same time, as in `beside`, because turns cannot show a small difference.
-            seen = together({name: partial(subject.load, "ES256") for name, subject in subjects.items()})
+            seen = together({name: partial(subjects[name].load, "ES256") for name in ("ours", "other")})
             figures.add("ours to other: ES256", ratio(seen["ours"], seen["other"]), "x")
             figures.add("ours to other: CPU time of ES256", ratio(seen["ours"], seen["other"], "per_1000"), "x")
             for label, ours, theirs in zip(("of a node", "for each live token"), used["ours"], used["other"], strict=True):

@@ -34,7 +34,10 @@ FIGURES = {
     "credentials": {
         "client credentials, ES256": ("ours: ES256 to a confidential refresh", RATE),
         "the same with RS256": ("ours: RS256 to the bare signatures", RATE),
-        "memory per live token": ("ours: memory for each live token", VALUE)},
+        "memory per live token": ("ours: memory for each live token", VALUE),
+        "with shared sessions, ES256": ("shared: ES256 to a confidential refresh", RATE),
+        "with shared sessions, RS256": ("shared: RS256 to the bare signatures", RATE + "; {ratio} × the bare signatures"),
+        "with shared sessions, memory of a node": ("shared: memory of a node under token load", VALUE)},
     "saml": {"sign-in with a session": ("SAML sign-in", RATE)},
     "ldap": {"search by `uid` among 100,000 users": ("search by uid", RATE + "; {ratio} × slapd")},
     "policies": {
@@ -89,6 +92,8 @@ COMPARISONS = {
         "Browser sign-in with its code exchange": ("browser sign-in", PER_SECOND),
         "Client credentials, RS256": ("client credentials, RS256", PER_SECOND),
         "Client credentials, ES256": ("client credentials, ES256", PER_SECOND),
+        "The same with shared sessions, RS256": ("shared sessions, RS256", PER_SECOND),
+        "The same with shared sessions, ES256": ("shared sessions, ES256", PER_SECOND),
         "Refresh, RS256": ("refresh, RS256", PER_SECOND),
         "Introspection": ("introspection", PER_SECOND),
         "Userinfo": ("userinfo", PER_SECOND),
@@ -109,6 +114,7 @@ COMPARISONS = {
         "Introspection": ("introspection", VALUE),
         "LDAP search": ("LDAP search", VALUE),
         "Client credentials": ("client credentials", VALUE),
+        "The same with shared sessions": ("shared sessions", VALUE),
         "Revocation": ("revocation", VALUE),
         "Browser sign-in with its code exchange": ("browser sign-in", VALUE)}),
 }

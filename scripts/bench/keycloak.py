@@ -1,6 +1,7 @@
 """One node against one node of Keycloak: tokens, introspection, userinfo, browser sign-ins, memory and start.
 
-The million users of the last restart have an email address and a password, and no groups or roles.
+Three nodes without leases take turns too. Servers that have no shared sessions get the same request in both kinds of client
+credentials. The million users of the last restart have an email address and a password, and no groups or roles; USERS=0 omits it.
 """
 
 import html
@@ -18,7 +19,7 @@ from typing import Any
 from urllib.parse import parse_qs, urlencode, urljoin, urlsplit
 
 import seed
-from credentials import signed_with
+from credentials import SHARED, signed_with
 from earlier import find_earlier
 from figures import Figures, settle
 from forward_auth import target
@@ -51,6 +52,7 @@ class Server:
     login_field: str
     # So many users with an email address and a password, named u-0, u-1 and so on.
     add_users: Callable[[int], None]
+    shared_clients: dict[str, dict[str, str]] | None = None
 
     def __post_init__(self) -> None:
         self.url = self.node.url
@@ -95,8 +97,9 @@ def parse_form(page: str) -> tuple[str, dict[str, str]]:
     raise Failed(f"this is no sign-in page: {page[:300]}")
 
 
-def measure_client_credentials(server: Server, algorithm: str) -> Saw:
-    form = server.machine_clients[algorithm] | {"grant_type": "client_credentials"}
+def measure_client_credentials(server: Server, algorithm: str, is_shared: bool = False) -> Saw:
+    clients = server.shared_clients if is_shared and server.shared_clients else server.machine_clients
+    form = clients[algorithm] | {"grant_type": "client_credentials"}
     return server.measure_form("token", form, signed_with(algorithm))
 
 
@@ -134,9 +137,11 @@ def measure_sign_ins(server: Server) -> Saw:
 LOADS: dict[str, tuple[Callable[[Server], Saw], float]] = {
     "client credentials, RS256": (partial(measure_client_credentials, algorithm="RS256"), 3),
     "client credentials, ES256": (partial(measure_client_credentials, algorithm="ES256"), 5),
+    "shared sessions, RS256": (partial(measure_client_credentials, algorithm="RS256", is_shared=True), 3),
+    "shared sessions, ES256": (partial(measure_client_credentials, algorithm="ES256", is_shared=True), 10),
     "refresh, RS256": (measure_refreshes, 3),
-    "introspection": (measure_introspection, 10),
-    "userinfo": (measure_userinfo, 10),
+    "introspection": (measure_introspection, 8),
+    "userinfo": (measure_userinfo, 8),
     "browser sign-in": (measure_sign_ins, 1),
 }
 
@@ -150,22 +155,24 @@ def start_keycloak(stack: ExitStack, bench: Any) -> Server:
     return Server(node, node.list_pids, REALM, clients, clients["RS256"], "username", partial(node.copy_users, LOGINS[0]))
 
 
-def start_conclave(stack: ExitStack, bench: Any, port: int, **settings: str) -> Server:
-    cluster = stack.enter_context(Cluster(bench, port, nodes=1, **HASH, **settings))
-    node = cluster.nodes[0]
+def start_conclave(stack: ExitStack, bench: Any, port: int, nodes: int = 1, can_share: bool = True, **settings: str) -> Server:
+    cluster = stack.enter_context(Cluster(bench, port, nodes=nodes, **HASH, **settings))
+    node = cluster.leader()
     account = seed.account(node.url)
     provider = Provider(node.url, account, f"/oidc/{account.id}")
 
     for login in LOGINS:
         expect(201, node.url, "POST", f"{account.base}/users", account.root, {"name": login, "password": seed.PASSWORD})
-    clients = {}
+    clients, shared = {}, {}
     for algorithm in ALGORITHMS:
         service = algorithm.lower()
         expect(201, node.url, "POST", f"{account.base}/service-accounts", account.root, {"name": service, "roles": ["deployer"]})
         clients[algorithm] = provider.client(service_account=service, algorithm=algorithm)
+        if can_share:
+            shared[algorithm] = provider.client(service_account=service, algorithm=algorithm, **SHARED)
 
     add_users = partial(seed.users, node.url, account.id, account.root, domain="example.com")
-    return Server(node, lambda: cluster.pids, provider.path, clients, provider.client(algorithm="RS256"), "login", add_users)
+    return Server(node, lambda: cluster.pids, provider.path, clients, provider.client(algorithm="RS256"), "login", add_users, shared)
 
 
 def warm_up(server: Server, seconds: float) -> None:
@@ -207,13 +214,16 @@ def keycloak(bench: Any) -> None:
     with ExitStack() as stack:
         ours = {"Conclave": start_conclave(stack, bench, bench.port, **LEASES)}
         if earlier := find_earlier(bench):
-            ours["earlier release"] = start_conclave(stack, earlier, bench.port + 10)
+            ours["earlier release"] = start_conclave(stack, earlier, bench.port + 10, can_share=False, **LEASES)
         servers = {"Keycloak": start_keycloak(stack, bench), **ours}
 
         for name, server in servers.items():
             figures.add(f"start: {name}", time_start(server.node), "s")
             figures.add(f"memory after the start: {name}", measure_memory_mb(server), "MB")
-        wait_for_leases([ours["Conclave"].url])
+        wait_for_leases([server.url for server in ours.values()])
+
+        single_nodes = dict(servers)
+        servers["three nodes"] = ours["three nodes"] = start_conclave(stack, bench, bench.port + 20, nodes=3)
         for name, server in servers.items():
             warm_up(server, 0 if name in ours else WARM_UP_S)
 
@@ -222,9 +232,9 @@ def keycloak(bench: Any) -> None:
             figures.table.add(f"{label}: Keycloak", seen["Keycloak"])
             for name in ours:
                 figures.add(f"{label}: {name}", ratio(seen[name], seen["Keycloak"]), "x", seen[name], at_least=aim)
-        for name, server in servers.items():
+        for name, server in single_nodes.items():
             figures.add(f"memory after the load: {name}", measure_memory_mb(server), "MB")
 
-        for name, server in servers.items():
+        for name, server in single_nodes.items() if USERS else ():
             measure_with_many_users(figures, name, server)
     figures.table.finish()

@@ -11,6 +11,7 @@ from urllib.parse import urlencode
 import forward_auth
 import ldap_client
 import seed
+from credentials import SHARED
 from distant import DistantConclave
 from earlier import find_earlier
 from figures import Figures
@@ -43,14 +44,14 @@ def leases(bench: Any) -> None:
             cluster.move_leader(LEADER)
             if settings is LEASES:
                 wait_for_leases(cluster.urls)
-            for label, time_ms in measure_requests(cluster).items():
+            for label, time_ms in measure_requests(cluster, can_share=release is bench).items():
                 figures.add(f"{label}: {name}", time_ms, "ms")
         finally:
             cluster.kill_nodes()
     figures.table.finish()
 
 
-def measure_requests(cluster: DistantConclave) -> dict[str, float]:
+def measure_requests(cluster: DistantConclave, can_share: bool) -> dict[str, float]:
     url = cluster.urls[FARTHEST]
     account = cluster.account
     provider = Provider(url, account, f"/oidc/{account.id}")
@@ -67,6 +68,9 @@ def measure_requests(cluster: DistantConclave) -> dict[str, float]:
         "userinfo": Ask("GET", f"{provider.path}/userinfo", lambda body: "sub" in body, bearer(token)),
         "client credentials": provider.granting(program, lambda body: "access_token" in body, grant_type="client_credentials"),
     }
+    if can_share:
+        sharing = provider.client(service_account="job", **SHARED)
+        requests["shared sessions"] = provider.granting(sharing, lambda body: "access_token" in body, grant_type="client_credentials")
     times = {label: time_median(partial(ask_once, url, request)) for label, request in requests.items()}
     return times | {
         "LDAP search": time_ldap_search(cluster),

@@ -261,6 +261,7 @@ def train(bench: Any, url: str, account: seed.Account, seconds: float) -> None:
         Ask("GET", f"{provider.path}/userinfo", None, bearer(session["access_token"])),
         provider.granting(program, is_es256, grant_type="client_credentials"),
         provider.granting(secret, is_es256, grant_type="refresh_token", refresh_token=session["refresh_token"]),
+        provider.granting(provider.client(service_account="job", shared_sessions=True), is_es256, grant_type="client_credentials"),
         rotating(bench, provider, public),
     ):
         load(request)
