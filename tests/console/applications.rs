@@ -222,6 +222,8 @@ async fn a_machine_client_is_created_in_one_step_and_its_tokens_are_revoked() {
     assert_eq!(granted.text("scope"), "invoices:write");
     let token = granted.text("access_token");
     assert_eq!(ask("introspect", ("token", &token)).await.json["active"], true);
+    let created = account.ask(&world, 0, "GET", &format!("/clients/{id}")).await.is(200);
+    assert_eq!(created.json["shared_sessions"], true);
     let here = format!("/applications/{id}");
     ada.get(&here).await.says("value=\"billing-worker\"").says("billing</span>");
     ada.post(&format!("{here}/revoke-tokens"), &[]).await.says("were revoked").says(">Active<");

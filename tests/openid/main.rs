@@ -44,6 +44,7 @@ mod remembered;
 mod root_issuer;
 mod saml;
 mod settings;
+mod shared_sessions;
 mod signing_out;
 mod sms;
 mod status_lists;

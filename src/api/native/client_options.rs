@@ -133,6 +133,10 @@ pub(super) struct OptionsView {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     keeps_no_accounts: Option<bool>,
+    /// Whether client credentials with a secret get many tokens from one session.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    shared_sessions: Option<bool>,
     /// `optional` or `required`, if users sign in to an organization.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -187,6 +191,7 @@ impl OptionsView {
             withhold_scopes: options.withholds_scopes.then_some(true),
             revoke_on_lost_claims: options.revokes_on_lost_claims.then_some(true),
             keeps_no_accounts: options.keeps_no_accounts.then_some(true),
+            shared_sessions: options.shares_sessions.then_some(true),
             organizations: (mode != Mode::Off).then(|| mode.name().to_owned()),
             organization_sign_up: options.organizations.allows_sign_up.then_some(true),
             theme: options.theme.as_ref().map(ToString::to_string),

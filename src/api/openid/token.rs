@@ -226,13 +226,19 @@ async fn issue_tokens(api: &Api, call: &Call, account: &str) -> Answer {
         return Ok(response);
     }
 
-    // Only `apply` judges a code, so leased rows need to show only the client. Other grants read sessions.
-    let redeemer = well_formed.filter(|client| matches!(grant(&client.parameters), Ok(Grant::Code { .. })));
-    let (view, account, _) = decide_at_issuer(api, call, account, |view, account| match redeemer {
-        Some(client) => api.app.find_leased_redeemer(view, account, &client.proof),
-        None => Ok(None),
+    let (view, account, _) = decide_at_issuer(api, call, account, |view, account| {
+        let Some(client) = well_formed else { return Ok(None) };
+        let is_lease_enough = match grant(&client.parameters) {
+            // Only `apply` judges a code, so leased rows need to show only the client.
+            Ok(Grant::Code { .. }) => api.app.find_leased_redeemer(view, account, &client.proof)?.is_some(),
+            Ok(Grant::Client) => api.app.can_share_under_lease(view, account, &client.proof)?,
+            // These read sessions that any node may have opened.
+            Ok(Grant::Refresh { .. } | Grant::Device { .. } | Grant::Exchange { .. }) | Err(_) => false,
+        };
+        Ok(is_lease_enough.then_some(()))
     })
     .await?;
+
     let client = match parsed? {
         Ok(client) => client,
         Err(refusal) => return Ok(refusal),

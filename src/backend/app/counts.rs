@@ -20,6 +20,7 @@ pub struct Counts {
     tokens: Family<Generated, Counter>,
     limited: Family<Limited, Counter>,
     optimistic: Family<Attempt, Counter>,
+    reused_sessions: Counter,
     alerts: Family<RaisedAlert, Counter>,
     pub(super) hooks: HookMetrics,
 }
@@ -99,6 +100,11 @@ impl Counts {
             "Client credentials proposed without a linearizable read; refused ones start over with one",
             self.optimistic.clone(),
         );
+        registry.register(
+            "conclave_shared_session_reuses",
+            "Tokens for client credentials from a shared session that was already open; they have no audit record",
+            self.reused_sessions.clone(),
+        );
         self.hooks.register(registry);
     }
 
@@ -113,6 +119,11 @@ impl Counts {
     pub(super) fn count_optimistic_grant(&self, is_confirmed: bool) {
         let result = if is_confirmed { SUCCESS } else { REFUSED };
         self.optimistic.get_or_create(&Attempt { result }).inc();
+    }
+
+    /// Counts a token from a shared session that was already open.
+    pub(super) fn count_reused_session(&self) {
+        self.reused_sessions.inc();
     }
 
     /// Counts a request that the limit of that name refused.

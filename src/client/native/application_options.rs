@@ -58,6 +58,9 @@ pub struct ApplicationOptions {
     /// Whether it keeps no accounts of its own, so that an offboarding lists it only if the user has opened it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keeps_no_accounts: Option<bool>,
+    /// Whether client credentials with a secret get many tokens from one session, which are revoked together.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shared_sessions: Option<bool>,
     /// Whether users sign in to an organization: `off`, `optional` or `required`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub organizations: Option<String>,

@@ -19,6 +19,7 @@ use crate::api::recipes::Recipe;
 use crate::app::Failure;
 use crate::controls::{Field, ON, Rejected, Values, field_error, words};
 use crate::domain::openid::client::{self, ClientId, ClientSetting, NewClient};
+use crate::domain::openid::options::ClientOption;
 use crate::domain::openid::{cli_client, pattern};
 use crate::domain::{Rejection, RoleName, UserName, level, service};
 use crate::frame::{Frame, Section};
@@ -127,8 +128,12 @@ async fn create_as(page: &Page<'_>, kind: Kind) -> Answer {
         Ok(settings) => settings,
         Err(rejected) => return show(page, kind, Some(&rejected)),
     };
+    let is_federated = typed.text(AUTHENTICATION.name) == FEDERATED;
     let mut new_service = None;
     if kind == Kind::Machine {
+        if !is_federated && level::of(&rows)? >= level::SHARED_SESSIONS {
+            settings.push(ClientSetting::Option(ClientOption::SharesSessions(true)));
+        }
         match identity(page, &rows, &typed)? {
             Ok(Identity::Existing(setting)) => settings.push(setting),
             Ok(Identity::New(name, roles)) => new_service = Some((name, roles)),
@@ -142,7 +147,6 @@ async fn create_as(page: &Page<'_>, kind: Kind) -> Answer {
     let new = NewClient { id: id.clone(), client_type: kind.client_type(), settings, secret: None };
     let chosen = Some(typed.text(CLIENT_SECRET.name).trim()).filter(|text| !text.is_empty());
     let chosen = chosen.map(|text| Secret::new(text.to_owned()));
-    let is_federated = typed.text(AUTHENTICATION.name) == FEDERATED;
     let created = match new_service {
         service if is_federated => {
             let created =

@@ -48,6 +48,9 @@ pub(super) fn of_tab(tab: Tab, kind: Kind, client: &Client, level: u32, is_fapi:
     fields.retain(|field| field.name != WITHHOLD_SCOPES.name || level >= level::EARLIER_DEFAULTS);
     fields.retain(|field| field.name != REVOKE_ON_LOST_CLAIMS.name || level >= level::CLAIMED_GRANTS);
     fields.retain(|field| field.name != KEEPS_NO_ACCOUNTS.name || level >= level::ACCOUNTLESS_CLIENTS);
+    fields.retain(|field| {
+        field.name != SHARED_SESSIONS.name || (client.acts_as.is_some() && level >= level::SHARED_SESSIONS)
+    });
     fields.retain(|field| field.name != PROFILE.name || level >= level::CLIENT_PROFILES);
 
     let of_organizations = [ORGANIZATIONS.name, ORGANIZATION_SIGN_UP.name];
@@ -108,7 +111,7 @@ const FIXED_BY_FAPI: [&str; 8] = [
     compatibility::REDIRECT_PREFIXES.name,
 ];
 
-const ALL: [(Tab, Field); 63] = [
+const ALL: [(Tab, Field); 64] = [
     (Tab::Settings, NAME),
     (Tab::Flows, GRANT_TYPES),
     (Tab::Flows, SERVICE_ACCOUNT),
@@ -127,6 +130,7 @@ const ALL: [(Tab, Field); 63] = [
     (Tab::Flows, REQUIRE_PAR),
     (Tab::Flows, ALLOW_HTTP),
     (Tab::Tokens, ACCESS_TOKEN_SECONDS),
+    (Tab::Tokens, SHARED_SESSIONS),
     (Tab::Tokens, REFRESH_TOKEN_SECONDS),
     (Tab::Tokens, REFRESH_IDLE_SECONDS),
     (Tab::Tokens, REVOKE_ON_LOST_CLAIMS),
@@ -325,6 +329,13 @@ const ALGORITHM: Field = Field::new(
     "Signing algorithm",
     Choice(&[("RS256", "RS256"), ("ES256", "ES256")]),
     "ES256 is faster to sign, but not every library accepts it.",
+);
+const SHARED_SESSIONS: Field = Field::new(
+    "shared_sessions",
+    "Shared sessions",
+    FLAG,
+    "Client credentials with a secret get many tokens from one session, which is faster. Revoking one token revokes them all, \
+     and the audit log shows the session, not each token.",
 );
 const KEEPS_NO_ACCOUNTS: Field = Field::new(
     "keeps_no_accounts",

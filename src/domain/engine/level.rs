@@ -281,6 +281,8 @@ pub const THEMES: u32 = 9;
 pub const HOOKS: u32 = 9;
 /// Conditions on permissions.
 pub const CONDITIONS: u32 = 9;
+/// A client gets many tokens from one session: see [`crate::openid::shared_session`].
+pub const SHARED_SESSIONS: u32 = 9;
 
 /// The feature level of the cluster.
 pub fn of(rows: &dyn Read) -> Result<u32, Rejection> {

@@ -602,6 +602,8 @@ fn detail_of(action: &Action) -> String {
         return format!("SAML to {}", sign_in.acs_url);
     } else if let Action::OpenId(OpenIdCommand::OpenWorkload { workload, .. }) = action {
         return workload.describe();
+    } else if let Action::OpenId(OpenIdCommand::OpenSharedSession { .. }) = action {
+        "shared session"
     } else if let Action::OpenId(OpenIdCommand::RedeemCode(code)) = action {
         code.redirect_uri.as_ref().map_or_default(RedirectUri::as_str)
     } else {

@@ -93,8 +93,8 @@ const REASONS: [(&str, &[&str]); 17] = [
         &["BeginRestore", "RestoreRows", "FinishRestore", "AbandonRestore", "Restore"],
     ),
     (
-        "It runs `OpenProgram` and `UseAssertion`, after it has confirmed at most 512 rows.",
-        &["OpenId ConfirmProgram"],
+        "It runs `OpenProgram`, and maybe `UseAssertion`, after it has read at most 512 rows.",
+        &["OpenId ConfirmProgram", "OpenId OpenSharedSession"],
     ),
     ("It deletes at most `MAX_RELEASED` audit records.", &["Trail"]),
 ];

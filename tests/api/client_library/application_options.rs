@@ -18,6 +18,7 @@ pub(super) async fn call_all(account: &Account) {
         "withhold_scopes": true,
         "revoke_on_lost_claims": true,
         "keeps_no_accounts": true,
+        "shared_sessions": true,
         "recipe": "gitea",
         "contact_url": "mailto:it@example.com",
         "redirect_prefixes": ["https://wiki.stories.test/app/"],

@@ -160,6 +160,10 @@ client_fields! {
         /// opened it, or if it has provisioning. Default: `false`.
         keeps_no_accounts: bool, Bounds::NONE, unchanged
             => |is_so| ClientSetting::Option(ClientOption::KeepsNoAccounts(is_so.unwrap_or_default()));
+        /// Whether client credentials with a secret get their tokens from shared sessions, mostly without a write. Then revoking
+        /// one token revokes all of its session, and the audit log has the session, not each token. Default: `false`.
+        shared_sessions: bool, Bounds::NONE, unchanged
+            => |shares| ClientSetting::Option(ClientOption::SharesSessions(shares.unwrap_or_default()));
         /// Whether users sign in to one of their organizations, which tokens name in `org_id`. For an API, any value but `off` lets
         /// the roles in that organization count for its scopes. Default: `off`.
         organizations: OrganizationsRequest, Bounds::NONE, unchanged

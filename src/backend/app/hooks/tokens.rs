@@ -8,11 +8,13 @@ use super::decision::list_hooks;
 use super::request::HookCase;
 use crate::app::{App, Failure, Request};
 use crate::domain::hook::values::{self, HookValues, SessionValues};
-use crate::domain::hook::{self, HookCommand, Point};
+use crate::domain::hook::{self, HookCommand, HookName, Point};
 use crate::domain::openid::client::{self, ClientId};
 use crate::domain::openid::{federated, secret};
 use crate::domain::{AccountId, Action, Label, Read, Rejection, SessionId, Stored, Timestamp};
 use crate::replica::Consistency;
+
+pub(in crate::app) type ValuesByHook = BTreeMap<HookName, HookValues>;
 
 pub(in crate::app) fn has_token_hooks(
     rows: &dyn Read,
@@ -34,13 +36,66 @@ impl App {
         (session, expires_at): (SessionId, Timestamp),
         request: &Request,
     ) -> Result<View, Failure> {
+        let Some(by_hook) = self.call_token_hooks(view, account, case, session, request).await? else {
+            return Ok(view.clone());
+        };
+
+        let current = if by_hook == values::of(view, account, session)? {
+            self.view(Consistency::Linearizable, request.deadline).await?
+        } else {
+            self.store_hook_values(account, session, SessionValues { by_hook, expires_at }, request).await?
+        };
+        check_client((view, &current), account, case)?;
+        Ok(current)
+    }
+
+    /// The same, but it returns the values in place of storing them.
+    pub(in crate::app) async fn read_token_hooks(
+        &self,
+        view: &View,
+        account: AccountId,
+        case: &HookCase<'_>,
+        session: SessionId,
+        request: &Request,
+    ) -> Result<(View, ValuesByHook), Failure> {
+        let Some(by_hook) = self.call_token_hooks(view, account, case, session, request).await? else {
+            return Ok((view.clone(), ValuesByHook::new()));
+        };
+
+        let current = self.view(Consistency::Linearizable, request.deadline).await?;
+        check_client((view, &current), account, case)?;
+        Ok((current, by_hook))
+    }
+
+    /// Returns rows that have the values.
+    pub(in crate::app) async fn store_hook_values(
+        &self,
+        account: AccountId,
+        session: SessionId,
+        values: SessionValues,
+        request: &Request,
+    ) -> Result<View, Failure> {
+        let action = Action::Hook(HookCommand::StoreValues { session, values });
+        let own = Request::once(request.deadline, request.origin.clone());
+        Ok(self.execute_as_system_for(account, action, &own).await?.view)
+    }
+
+    /// The values that the session must have from now on; `None` if no hook was awaited.
+    async fn call_token_hooks(
+        &self,
+        view: &View,
+        account: AccountId,
+        case: &HookCase<'_>,
+        session: SessionId,
+        request: &Request,
+    ) -> Result<Option<ValuesByHook>, Failure> {
         let mut verdict = self.run_hooks(view, account, Point::Token, case, request).await?;
         if !verdict.has_waited {
-            return Ok(view.clone());
+            return Ok(None);
         }
 
         let stored = values::of(view, account, session)?;
-        let mut by_hook = BTreeMap::new();
+        let mut by_hook = ValuesByHook::new();
         for Stored { value: hook, .. } in hook::list(view, account)? {
             let values = match verdict.values.remove(&hook.name) {
                 Some(new) => new.map(|json| HookValues { json, state_since: hook.state_since }),
@@ -48,20 +103,15 @@ impl App {
             };
             by_hook.extend(values.map(|values| (hook.name, values)));
         }
+        Ok(Some(by_hook))
+    }
+}
 
-        let current = if by_hook == stored {
-            self.view(Consistency::Linearizable, request.deadline).await?
-        } else {
-            let command = HookCommand::StoreValues { session, values: SessionValues { by_hook, expires_at } };
-            let own = Request::once(request.deadline, request.origin.clone());
-            self.execute_as_system_for(account, Action::Hook(command), &own).await?.view
-        };
-
-        // `apply` does not see the client's credential. An assertion is valid only once, so the client must present a new one.
-        match case.client {
-            Some(client) if !is_unchanged((view, &current), account, client)? => Err(Failure::HookFailed),
-            Some(_) | None => Ok(current),
-        }
+/// `apply` does not see the client's credential. An assertion is valid only once, so the client must present a new one.
+fn check_client(views: (&View, &View), account: AccountId, case: &HookCase<'_>) -> Result<(), Failure> {
+    match case.client {
+        Some(client) if !is_unchanged(views, account, client)? => Err(Failure::HookFailed),
+        Some(_) | None => Ok(()),
     }
 }
 

@@ -34,6 +34,8 @@ pub struct KnownClient {
     pub name: String,
     pub row: Client,
     pub prefixes: Prefixes,
+    /// The secret that authenticated the client.
+    pub secret: Option<ClientSecretId>,
     /// The digest of the assertion that authenticated the client. It opens one session.
     pub assertion: Option<[u8; 16]>,
     /// The workload whose token authenticated the client.
@@ -270,6 +272,7 @@ impl App {
                 name: name.to_owned(),
                 row,
                 prefixes,
+                secret: None,
                 assertion: None,
                 workload: None,
                 allows_any_loopback_port,
@@ -313,7 +316,8 @@ impl App {
             (ClientType::Confidential, None) => false,
             (client_type, Some(shown)) => {
                 let secrets = self.list_valid_secrets(view, account, &client)?;
-                let is_right = proof.find_secret(&secrets).is_some();
+                client.secret = proof.find_secret(&secrets).map(|secret| secret.id);
+                let is_right = client.secret.is_some();
                 self.limit_guesses(view, account, (&client, secrets.as_slice()), is_right, request).await?;
                 is_right
                     || (client_type == ClientType::Confidential

@@ -334,6 +334,7 @@ impl App {
             name: name.to_owned(),
             row: Client { keys, ..row },
             prefixes: Prefixes::default(),
+            secret: None,
             assertion: None,
             workload: None,
             allows_any_loopback_port: false,

@@ -110,7 +110,8 @@ const DENIED_REFRESH: OAuthError = OAuthError(
 );
 
 impl App {
-    /// Issues tokens to an application. The rows must be linearizable. For a code, which `apply` judges, they may be leased.
+    /// Issues tokens to an application. The rows must be linearizable. For a code, which `apply` judges, and for a
+    /// shared session, they may be leased.
     ///
     /// # Errors
     /// [`Rejection::BadCredentials`] if the client is not authenticated; or if this node cannot decide the request.

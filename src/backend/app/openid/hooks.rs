@@ -2,8 +2,9 @@
 
 use conclave_cluster::state::View;
 
+use super::clients::KnownClient;
 use super::grants::Narrower;
-use crate::app::hooks::{Flow, HookCase, Who, has_token_hooks};
+use crate::app::hooks::{Flow, HookCase, ValuesByHook, Who, has_token_hooks};
 use crate::app::{App, Failure, Request};
 use crate::domain::openid::client::GrantType;
 use crate::domain::openid::session::{
@@ -100,22 +101,13 @@ impl App {
         }
 
         let subject = program.subject.map(|id| session::find(view, account, id)).transpose()?.flatten();
-        let (who, grant, organization) = match (&subject, acts_as) {
-            (Some(row), _) => (
-                Who::Session(&row.value),
-                TOKEN_EXCHANGE,
-                organization::access::of_session(view, account, row.value.id)?,
-            ),
-            (None, Some(id)) => (Who::Principal(Principal::Service(id), None), "client_credentials", None),
-            (None, None) => return Err(Rejection::BadCredentials.into()),
-        };
-
-        let case = HookCase {
-            grant: Some(grant),
-            organization,
-            scopes: &program.scopes,
-            resources: &program.resources,
-            ..HookCase::new(Flow::Oidc, Some(&program.client), who)
+        let case = match &subject {
+            Some(row) => HookCase {
+                grant: Some(TOKEN_EXCHANGE),
+                organization: organization::access::of_session(view, account, row.value.id)?,
+                ..describe_program(program, Who::Session(&row.value))
+            },
+            None => describe_client_credentials(program, acts_as)?,
         };
         let expires_at = self.now(view).plus(CODE_LIFETIME).plus(program.access);
         let current =
@@ -127,6 +119,42 @@ impl App {
             Ok::<_, Rejection>(client_session::find(rows, account, subject)?.map(|own| own.void_until))
         };
         if read_revocation(view)? == read_revocation(&current)? { Ok(()) } else { Err(Failure::HookFailed) }
+    }
+
+    /// For client credentials with a shared session. Returns the rows by which to go on, and the values that the session must have.
+    pub(super) async fn call_hooks_of_shared(
+        &self,
+        view: &View,
+        account: AccountId,
+        client: &KnownClient,
+        program: &Program,
+        request: &Request,
+    ) -> Result<(View, ValuesByHook), Failure> {
+        if !has_token_hooks(view, account, &program.client, &program.resources)? {
+            return Ok((view.clone(), ValuesByHook::new()));
+        }
+
+        let case = describe_client_credentials(program, client.row.acts_as)?;
+        Box::pin(self.read_token_hooks(view, account, &case, program.session, request)).await
+    }
+}
+
+fn describe_client_credentials(
+    program: &Program,
+    acts_as: Option<ServiceId>,
+) -> Result<HookCase<'_>, Rejection> {
+    let service = Principal::Service(acts_as.ok_or(Rejection::BadCredentials)?);
+    Ok(HookCase {
+        grant: Some("client_credentials"),
+        ..describe_program(program, Who::Principal(service, None))
+    })
+}
+
+fn describe_program<'p>(program: &'p Program, who: Who<'p>) -> HookCase<'p> {
+    HookCase {
+        scopes: &program.scopes,
+        resources: &program.resources,
+        ..HookCase::new(Flow::Oidc, Some(&program.client), who)
     }
 }
 

@@ -42,6 +42,7 @@ pub mod registration;
 pub mod request;
 mod requested_claims;
 mod seen;
+mod shared_sessions;
 mod sign_up;
 pub mod token;
 pub mod token_subject;
@@ -66,6 +67,7 @@ pub(super) struct Memory {
     keys: keys::OpenIdKeys,
     tokens: KnownTokens,
     published: published::AllPublished,
+    shared_sessions: shared_sessions::SharedSessions,
     /// Assertions that were used, until the feature level lets the log remember them.
     assertions: seen::Seen,
     /// Proofs of keys that were used.

@@ -8,7 +8,7 @@
 //! consumes an assertion. A retry finds its own session, so the cluster need not remember the request.
 //!
 //! This path never rejects a request, counts against no limit and records no failure. Whatever it does not grant, [`App::grant_tokens`] decides.
-//! That includes clients with a weak imported secret or with hooks, and read sets that are too large for a command.
+//! That includes clients with a weak imported secret, hooks or shared sessions, and read sets that are too large for a command.
 
 use conclave_cluster::state::{Recorder, View};
 
@@ -16,6 +16,7 @@ use super::clients::{ClientProof, KnownClient};
 use super::grants::{Sought, Wanted};
 use super::programs::ProgramPlan;
 use super::proof::VerifiedProof;
+use super::shared_sessions::gets_shared_session;
 use super::token::{OpenIdTokens, TokenInput};
 use crate::app::hooks::has_token_hooks;
 use crate::app::{App, Failure, Request};
@@ -88,7 +89,10 @@ impl App {
     ) -> Result<Option<LocalGrant>, Failure> {
         let recorder = Recorder::default();
         let view = &local.recording(&recorder);
-        if level::of(local)? < level::OPTIMISTIC_GRANTS || self.openid_place(view, account)?.is_none() {
+        if level::of(local)? < level::OPTIMISTIC_GRANTS
+            || gets_shared_session(view, account, proof)
+            || self.openid_place(view, account)?.is_none()
+        {
             return Ok(None);
         }
         let Some((client, validity)) = self.prove_client_locally(view, account, proof)? else {

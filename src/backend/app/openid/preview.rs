@@ -63,6 +63,7 @@ impl App {
             name: client.id.to_string(),
             row: client,
             prefixes: Prefixes::default(),
+            secret: None,
             assertion: None,
             workload: None,
             allows_any_loopback_port: false,

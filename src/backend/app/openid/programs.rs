@@ -13,16 +13,17 @@ use super::request::{OAuthError, SCOPES, TOO_LONG, are_known, fit_into_token};
 use super::token::{ACCESS_LIFETIME, TokenInput};
 use crate::app::terms::scopes_as_given;
 use crate::app::tokens::opened;
-use crate::app::{App, Failure, Request};
+use crate::app::{App, Done, Failure, Request};
 use crate::auth::claims::dated_id;
 use crate::auth::mint::Mint;
 use crate::domain::openid::OpenIdCommand;
 use crate::domain::openid::resource::{self, resource_key};
 use crate::domain::openid::session::{OFFLINE_ACCESS, Program};
-use crate::domain::openid::{api_access, keycloak, settings};
+use crate::domain::openid::{api_access, keycloak, settings, shared_session};
+use crate::domain::session::Session;
 use crate::domain::{
-    AccountId, Action, Label, Lifetime, Permission, Principal, Rejection, SessionId, Timestamp, authority,
-    service,
+    AccountId, Action, Label, Lifetime, Noun, Permission, Principal, Rejection, ServiceId, SessionId,
+    Timestamp, authority, service,
 };
 
 /// The maximum number of scopes that a program may request. If it requests none, it gets this many of its service account, as
@@ -46,10 +47,17 @@ impl App {
         sought: Sought<'_>,
         request: &Request,
     ) -> Outcome {
-        match self.plan_program(view, account, client, &sought)? {
-            Ok(plan) => self.run_program(view, account, client, plan, request).await,
-            Err(error) => Ok(Err(error)),
+        let outcome = match self.plan_program(view, account, client, &sought) {
+            Ok(Ok(plan)) => self.run_program(view, account, client, plan, request).await,
+            Ok(Err(error)) => Ok(Err(error)),
+            Err(failure) => Err(failure),
+        };
+
+        // Any of the checks can be the first to find that the service account is disabled or deleted.
+        if let Err(Failure::Rejected(Rejection::NotFound(Noun::ServiceAccount))) = outcome {
+            return Err(Rejection::BadCredentials.into());
         }
+        outcome
     }
 
     /// Chooses the scopes and the audience of such a token. It has no side effects, so `view` may be stale.
@@ -134,14 +142,35 @@ impl App {
         if let Some(error) = self.program_denial(view, account, client, &program, request)? {
             return Ok(Err(error));
         }
-        let key = program.key.clone();
         let acts_as = client.row.acts_as.filter(|_| program.subject.is_none());
-        Box::pin(self.run_hooks_of_program(view, account, &program, acts_as, request)).await?;
+        if let (Some(_), Some(secret)) = (acts_as, client.secret)
+            && shared_session::is_enabled(view, account, &program.client)
+        {
+            let plan = ProgramPlan { program, scopes_omitted };
+            return self.share_program(view, account, (client, secret), plan, request).await;
+        }
 
+        let key = program.key.clone();
+        Box::pin(self.run_hooks_of_program(view, account, &program, acts_as, request)).await?;
         let command = match client.workload.clone() {
             Some(workload) => OpenIdCommand::OpenWorkload { program, workload },
             None => OpenIdCommand::OpenProgram(program),
         };
+        let (done, session) = self.open_program_session(view, account, acts_as, command, request).await?;
+
+        let given = TokenInput::of_program(client, &session, key, scopes_omitted);
+        self.openid_tokens(&done.view, account, given, done.at).map(Ok)
+    }
+
+    /// Runs the command that opens a client's session. `acts_as` is its service account in `view`, unless it exchanges a token.
+    pub(super) async fn open_program_session(
+        &self,
+        view: &View,
+        account: AccountId,
+        acts_as: Option<ServiceId>,
+        command: OpenIdCommand,
+        request: &Request,
+    ) -> Result<(Done, Session), Failure> {
         let done = match self.execute_as_system_for(account, Action::OpenId(command), request).await {
             // The assertion was used at another node before.
             Err(Failure::Rejected(Rejection::IdTaken)) => return Err(Rejection::BadCredentials.into()),
@@ -156,9 +185,7 @@ impl App {
                 return Err(Failure::ExpiryPending);
             }
         }
-
-        let given = TokenInput::of_program(client, &session, key, scopes_omitted);
-        self.openid_tokens(&done.view, account, given, done.at).map(Ok)
+        Ok((done, session))
     }
 
     /// Issues a token for another API, on behalf of the user whose token this client received (RFC 8693).

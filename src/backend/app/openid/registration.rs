@@ -172,6 +172,7 @@ impl App {
             name: name.to_owned(),
             row,
             prefixes: Prefixes::default(),
+            secret: None,
             assertion: None,
             workload: None,
             allows_any_loopback_port: false,

@@ -9,8 +9,8 @@ use crate::domain::search::Search;
 use crate::domain::user::{self, UserStatus};
 use crate::domain::{AccountId, Read, Rejection, Timestamp, UserId, membership};
 
-/// The index of ages is small, but leads to a whole block for each user up to the end of the page.
-const MAX_BLOCKS: usize = if cfg!(test) { 4 } else { 1_000 };
+/// The index of ages is small, but leads to a whole block for each user up to the end of the page. So only this many use it.
+const MAX_USERS_BY_AGE: usize = if cfg!(test) { 4 } else { 1_000 };
 
 impl Listing {
     /// The same as [`Self::read_all`]. It reads all users only for other filters than a search of names and a direct role.
@@ -25,7 +25,7 @@ impl Listing {
         }
 
         let end = self.skipped.saturating_add(self.size);
-        if self.wanted.is_empty() && self.order == Order::CreatedAt && end <= MAX_BLOCKS {
+        if self.wanted.is_empty() && self.order == Order::CreatedAt && end <= MAX_USERS_BY_AGE {
             let ages = indexes.ages(rows, account)?;
             let blocks = ages.first_blocks(end, self.is_descending);
             let chunks = blocks.iter().map(|block| user::list(rows, account, block.after, block.count));

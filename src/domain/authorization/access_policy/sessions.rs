@@ -74,9 +74,13 @@ pub(crate) fn shorten(context: &mut Context<'_>, id: SessionId, end: Timestamp) 
     store(context, id, &SessionTerms { ends_at: Some(terms.cap(end)), ..terms })
 }
 
-/// Those of a service account's new session. Each token has a session, so an account without networks stores none.
-pub(crate) fn addresses_of_service(context: &Context<'_>) -> Addresses {
-    [context.address.filter(|_| tables::NETWORK.count(context.rows, context.account, &[], 1) > 0); 2]
+/// Those of a service account's new session. There can be one for each token, so an account without networks stores none.
+pub(crate) fn addresses_of_service(
+    rows: &dyn Read,
+    account: AccountId,
+    address: Option<IpAddr>,
+) -> Addresses {
+    [address.filter(|_| tables::NETWORK.count(rows, account, &[], 1) > 0); 2]
 }
 
 /// A node sends a redemption with the address of the user, and not with that of the application's server.

@@ -73,8 +73,8 @@ use crate::level::{
     INVITATION_END_DATES, INVITATION_PROFILES, KEPT_END_DATES, KEYCLOAK_MAPPERS, LARGE_LOGOS, LASTING_USES,
     LDAP, LDAP_SOURCES, MAILS, OFFBOARDING, ONBOARDING, OPENID, OPERATOR_GRANTORS, ORGANIZATIONS,
     PARALLEL_REFRESHES, POSIX_ATTRIBUTES, PROVISIONING, PURGES, REALM_ISSUERS, REQUESTED_CLAIMS,
-    RESOURCE_GUARDS, RESOURCES, RETENTION_DELAY, SAML, SIEM_EVENTS, SIGN_IN_DETAILS, SMS, STATUS_LISTS,
-    STEP_UP, STRICT_MFA, THEMES, TOMBSTONES, WEBHOOK_HEADERS, WORKLOADS,
+    RESOURCE_GUARDS, RESOURCES, RETENTION_DELAY, SAML, SHARED_SESSIONS, SIEM_EVENTS, SIGN_IN_DETAILS, SMS,
+    STATUS_LISTS, STEP_UP, STRICT_MFA, THEMES, TOMBSTONES, WEBHOOK_HEADERS, WORKLOADS,
 };
 use crate::lockout::Attempts;
 use crate::mail::ConfirmedEmail;
@@ -776,6 +776,8 @@ tables! {
     CONDITION_INDEX: std::collections::BTreeSet<ConditionName> = 0x140, since CONDITIONS, restore KeepCurrent, times none;
     /// By condition.
     CONDITION_REPORT: condition::report::ConditionReport = 0x141, since CONDITIONS, restore OnlyCurrent, times dropped, exempt always;
+    /// By client ID.
+    CLIENT_SHARES_SESSIONS: () = 0x142, since SHARED_SESSIONS, restore FromBackup, times none;
     /// Keeps the highest tag under test, whatever tables the product has.
     #[cfg(test)]
     WIDE_SAMPLE: u32 = 0xffff, since WIDE_TAGS, restore FromBackup, times none;

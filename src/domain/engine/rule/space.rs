@@ -520,6 +520,7 @@ impl OpenIdCommand {
             | Self::KeepAlive { .. }
             | Self::AddFederatedCredential { .. }
             | Self::OpenWorkload { .. }
+            | Self::OpenSharedSession { .. }
             | Self::NoteRealmSignIn { .. }
             | Self::NoteClaims { .. }
             | Self::ConfirmProgram(_) => false,

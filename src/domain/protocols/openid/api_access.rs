@@ -104,18 +104,27 @@ pub fn has_scope(scopes: &[Label]) -> bool {
     scopes.iter().any(|scope| scope.as_str() == SCOPE)
 }
 
-/// Marks a new session, if it has the scope and its client has that access. An exchanged token is never for the API.
+/// Stores the mark of a new session, if it gets one.
 pub(super) fn mark(context: &mut Context<'_>, id: SessionId, own: &ClientSession) -> Result<(), Rejection> {
-    if !has_scope(&own.scopes) || own.is_delegated || own.key.is_some() || !own.resources.is_empty() {
-        return Ok(());
-    }
-    let access = of(context.rows, context.account, &own.client)?.unwrap_or_default();
-    let is_of_user = own.parent.is_some();
-    if !access.allows(is_of_user) {
-        return Ok(());
-    }
-    let mark = ApiSession { client: own.client.clone(), permissions: access.user.filter(|_| is_of_user) };
+    let Some(mark) = choose_mark(context.rows, context.account, own)? else { return Ok(()) };
     tables::API_SESSION.put(context.rows, context.account, id.uuid().as_bytes(), &mark)
+}
+
+/// A new session gets a mark if it has the scope and its client has that access. An exchanged token is never for the API.
+pub(super) fn choose_mark(
+    rows: &dyn Read,
+    account: AccountId,
+    own: &ClientSession,
+) -> Result<Option<ApiSession>, Rejection> {
+    if !has_scope(&own.scopes) || own.is_delegated || own.key.is_some() || !own.resources.is_empty() {
+        return Ok(None);
+    }
+
+    let access = of(rows, account, &own.client)?.unwrap_or_default();
+    let is_of_user = own.parent.is_some();
+    let is_allowed = access.allows(is_of_user);
+    let permissions = access.user.filter(|_| is_of_user);
+    Ok(is_allowed.then(|| ApiSession { client: own.client.clone(), permissions }))
 }
 
 /// Whether the session is marked, but its client no longer has that access.

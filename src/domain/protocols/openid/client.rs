@@ -183,6 +183,12 @@ pub enum ClientSetting {
 
 /// The feature level that these settings require.
 pub fn level_of(settings: &[ClientSetting]) -> u32 {
+    if settings
+        .iter()
+        .any(|setting| matches!(setting, ClientSetting::Option(ClientOption::SharesSessions(_))))
+    {
+        return level::SHARED_SESSIONS;
+    }
     if settings.iter().any(
         |setting| matches!(setting, ClientSetting::Option(option) if option.names_organizations_or_hooks()),
     ) {

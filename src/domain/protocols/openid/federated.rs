@@ -178,7 +178,7 @@ pub(super) fn open_session(
     if !is_valid(context.rows, context.account, &program.client, workload.credential)? {
         return Err(Rejection::BadCredentials);
     }
-    session::open_program_as(context, program, Method::Workload(workload.credential))
+    session::open_program_as(context, program, Method::Workload(workload.credential), program.access)
 }
 
 /// Client IDs contain no NUL.

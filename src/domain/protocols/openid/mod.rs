@@ -46,6 +46,7 @@ pub mod revocation;
 pub mod secret;
 pub mod session;
 pub mod settings;
+pub mod shared_session;
 pub mod source_role;
 mod step_up;
 #[cfg(test)]
@@ -171,7 +172,7 @@ pub enum OpenIdCommand {
     RedeemCode(Redemption),
     /// Opens a session for a client that acts for itself or exchanges a token.
     OpenProgram(Program),
-    /// Invalidates the access tokens of a session that were issued until then.
+    /// Invalidates the access tokens of a session that were issued until then. Ends a shared session.
     VoidTokens {
         session: SessionId,
         until: Timestamp,
@@ -272,6 +273,11 @@ pub enum OpenIdCommand {
         code: SecretHash,
         organization: crate::GroupId,
     },
+    /// Like `OpenProgram`, for a [shared session](shared_session) of a client that has presented this secret.
+    OpenSharedSession {
+        program: Program,
+        secret: ClientSecretId,
+    },
 }
 
 /// The most clients that an audit record names.
@@ -325,6 +331,9 @@ impl Rule for OpenIdCommand {
                 Spec::new(level::WORKLOADS, Callers::SignedIn)
             }
             Self::OpenWorkload { .. } => Spec::new(level::WORKLOADS, Callers::System).standalone(SESSION),
+            Self::OpenSharedSession { .. } => {
+                Spec::new(level::SHARED_SESSIONS, Callers::System).standalone(SESSION)
+            }
             Self::SignInBrowser { new, .. } => {
                 Spec::new(new.level().max(level::OPENID), Callers::Anyone).standalone(SESSION)
             }
@@ -354,6 +363,7 @@ impl Rule for OpenIdCommand {
             | Self::RecordLogouts { .. }
             | Self::KeepAlive { .. }
             | Self::OpenWorkload { .. }
+            | Self::OpenSharedSession { .. }
             | Self::SetRealm { .. }
             | Self::NoteRealmSignIn { .. }
             | Self::NoteClaims { .. }
@@ -430,6 +440,7 @@ impl Rule for OpenIdCommand {
             | Self::KeepAlive { .. }
             | Self::DeleteFederatedCredential { .. }
             | Self::OpenWorkload { .. }
+            | Self::OpenSharedSession { .. }
             | Self::SetRealm { .. }
             | Self::NoteRealmSignIn { .. }
             | Self::NoteClaims { .. }
@@ -474,6 +485,7 @@ impl Rule for OpenIdCommand {
             | Self::RecordLogouts { .. }
             | Self::ContinueRevocation
             | Self::OpenWorkload { .. }
+            | Self::OpenSharedSession { .. }
             | Self::SetRealm { .. }
             | Self::NoteRealmSignIn { .. }
             | Self::NoteClaims { .. }
@@ -517,6 +529,7 @@ impl Rule for OpenIdCommand {
             Self::Withdraw { user, client } => consent::withdraw(context, *user, client),
             Self::RedeemCode(redemption) => session::redeem(context, redemption),
             Self::OpenProgram(program) => session::open_program(context, program),
+            Self::OpenSharedSession { program, secret } => shared_session::open(context, program, *secret),
             Self::ConfirmProgram(grant) => optimistic::confirm(context, grant),
             Self::VoidTokens { session, until } => session::void(context, *session, *until),
             Self::ForgetNotices { notices } => Ok(notice::forget(context, notices)),
@@ -587,6 +600,7 @@ impl Rule for OpenIdCommand {
             }
             Self::OpenProgram(program)
             | Self::ConfirmProgram(OptimisticProgram { program, .. })
+            | Self::OpenSharedSession { program, .. }
             | Self::OpenWorkload { program, .. } => {
                 ("client.open-session", format!("{} {}", of_client(&program.client), session_of(reply)))
             }

@@ -19,6 +19,7 @@ use super::profile::{self, SecurityProfile};
 use super::proxy::{self, Proxy, ProxyChanges};
 use super::redirect::RedirectUri;
 use super::resource;
+use super::shared_session;
 use super::theme::{self, ThemeName};
 use crate::authority::{Me, permission};
 use crate::compatibility::WITHHOLDS_SCOPES;
@@ -69,6 +70,8 @@ pub struct Options {
     pub theme: Option<ThemeName>,
     /// See [`own_page`].
     pub sign_in_url: Option<Label>,
+    /// See [`shared_session`].
+    pub shares_sessions: bool,
 }
 
 /// The groups that an application is told about. New variants go at the end.
@@ -138,6 +141,7 @@ pub enum ClientOption {
     OrganizationSignUp(bool),
     Theme(Option<ThemeName>),
     SignInUrl(Option<Label>),
+    SharesSessions(bool),
 }
 
 impl ClientOption {
@@ -208,6 +212,7 @@ impl Options {
             ClientOption::OrganizationSignUp(is_allowed) => self.organizations.allows_sign_up = is_allowed,
             ClientOption::Theme(name) => self.theme = name,
             ClientOption::SignInUrl(url) => self.sign_in_url = url,
+            ClientOption::SharesSessions(does) => self.shares_sessions = does,
             ClientOption::AllowsPreflights(does) => self.allows_preflights = does,
             ClientOption::SendsAddress(does) => self.sends_address = does,
             ClientOption::KeycloakExtra(setting) => {
@@ -272,6 +277,8 @@ impl Options {
             || (self.integration.allows_http && !before.integration.allows_http)
             || self.organizations.mode != before.organizations.mode
             || self.has_new_sign_in_url(before)
+            // The audit log no longer has each token.
+            || (self.shares_sessions && !before.shares_sessions)
             || (self.organizations.allows_sign_up && !before.organizations.allows_sign_up)
     }
 
@@ -444,6 +451,7 @@ pub fn of(rows: &dyn Read, account: AccountId, client: &ClientId) -> Result<Opti
         organizations: organizations::of_client(rows, account, client)?,
         theme: theme::of_client(rows, account, client)?,
         sign_in_url: own_page::url_of(rows, account, client)?,
+        shares_sessions: shared_session::is_enabled(rows, account, client),
     })
 }
 
@@ -695,6 +703,7 @@ pub(super) fn store(
         organizations,
         theme,
         sign_in_url,
+        shares_sessions,
     } = options;
     WITHHOLDS_SCOPES.set(context, client.as_str().as_bytes(), *withholds_scopes)?;
     saml::store(context, client, saml.as_ref())?;
@@ -717,6 +726,7 @@ pub(super) fn store(
     tables::CLIENT_ORGANIZATIONS.set(rows, account, key, unless_default(organizations))?;
     tables::CLIENT_THEME.set(rows, account, key, theme.as_ref())?;
     tables::CLIENT_SIGN_IN_URL.set(rows, account, key, sign_in_url.as_ref())?;
+    tables::CLIENT_SHARES_SESSIONS.set(rows, account, key, shares_sessions.then_some(&()))?;
     tables::CLIENT_CLAIMS.set(rows, account, key, unless_default(claims))?;
     tables::CLIENT_API_ACCESS.set(rows, account, key, api_access.as_ref())?;
     tables::CLIENT_INTEGRATION.set(rows, account, key, unless_default(integration))?;

@@ -17,7 +17,7 @@ use super::logout::Terms;
 use super::logout::{self, TargetKey};
 use super::notice::{self, NoticeKey};
 use super::redirect::RedirectUri;
-use super::{api_access, consent, cutoff, profile, proxy};
+use super::{api_access, consent, cutoff, profile, proxy, shared_session};
 use crate::access_policy::Authenticated;
 use crate::access_policy::sessions::{self as policy_sessions, Addresses, SessionTerms};
 use crate::credential::{Basis, Lapse};
@@ -439,7 +439,7 @@ fn way_of(rows: &dyn Read, account: AccountId, code: &Redemption) -> Result<Way,
 }
 
 pub(super) fn open_program(context: &mut Context<'_>, program: &Program) -> Result<Reply, Rejection> {
-    open_program_as(context, program, Method::ClientSecret)
+    open_program_as(context, program, Method::ClientSecret, program.access)
 }
 
 /// `method` is that of a client that acts for itself. The session of an exchanged token depends on its subject instead.
@@ -447,6 +447,7 @@ pub(super) fn open_program_as(
     context: &mut Context<'_>,
     program: &Program,
     method: Method,
+    lifetime: Lifetime,
 ) -> Result<Reply, Rejection> {
     let client = client::enabled(context.rows, context.account, &program.client)?;
     profile::check_binding(context, client.as_ref(), program.key.as_ref())?;
@@ -478,7 +479,7 @@ pub(super) fn open_program_as(
     };
     let addresses = match program.subject {
         Some(subject) => policy_sessions::terms_of(context.rows, context.account, subject)?.addresses,
-        None => policy_sessions::addresses_of_service(context),
+        None => policy_sessions::addresses_of_service(context.rows, context.account, context.address),
     };
     if let Some(subject) = program.subject {
         organization::sessions::hand_down(context, subject, program.session)?;
@@ -508,7 +509,7 @@ pub(super) fn open_program_as(
         principal,
         method,
         epoch: standing.epoch,
-        expires_at: context.at.plus(program.access).min(not_after),
+        expires_at: context.at.plus(lifetime).min(not_after),
         grant: grant(program.access),
     };
     open(context, opening, &NewRefresh::None)
@@ -566,6 +567,11 @@ pub(super) fn refresh_with_key(
 
 pub(super) fn void(context: &mut Context<'_>, id: SessionId, until: Timestamp) -> Result<Reply, Rejection> {
     let Some(mut own) = find(context.rows, context.account, id)? else { return Ok(Reply::Changed(false)) };
+    let found = session::find(context.rows, context.account, id)?;
+    if found.is_some_and(|row| shared_session::is_shared(&row.value, &own)) {
+        return session::end(context, id);
+    }
+
     if until <= own.void_until {
         return Ok(Reply::Changed(false));
     }

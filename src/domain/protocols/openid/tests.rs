@@ -15,6 +15,7 @@ mod policy_factors;
 mod revocations;
 mod saml;
 mod session_limits;
+mod shared_sessions;
 mod subjects;
 mod tokens;
 

@@ -118,6 +118,7 @@ pub(super) fn options() -> Vec<ClientOption> {
         ClientOption::OrganizationSignUp(true),
         ClientOption::Theme(Some(super::themes::name())),
         ClientOption::SignInUrl(Some(label())),
+        ClientOption::SharesSessions(true),
     ]
 }
 

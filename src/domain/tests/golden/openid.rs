@@ -95,7 +95,19 @@ pub(super) fn commands() -> Vec<OpenIdCommand> {
         OpenIdCommand::RequestDeviceFor { new: device, organization: label() },
         OpenIdCommand::AllowDeviceIn { code: secret(), organization: super::samples::group() },
     ];
-    [first_commands(), super::workloads::commands(), of_realms, vec![note_claims], of_organizations].concat()
+    let shared = OpenIdCommand::OpenSharedSession {
+        program: optimistic_program().program,
+        secret: ClientSecretId(uuid(0xc1)),
+    };
+    [
+        first_commands(),
+        super::workloads::commands(),
+        of_realms,
+        vec![note_claims],
+        of_organizations,
+        vec![shared],
+    ]
+    .concat()
 }
 
 pub(super) fn stored_claims() -> SessionClaims {

@@ -298,6 +298,7 @@ pub(super) fn lines(text: &mut String) {
         WITHHOLDS_SCOPES(b"id") = true;
         CLIENT_TRACKS_CLAIMS(b"id") = ();
         CLIENT_NO_ACCOUNTS(b"id") = ();
+        CLIENT_SHARES_SESSIONS(b"id") = ();
         CLAIM_MARK(b"rviewer") = crate::openid::claimed::ClaimMark { expires_at: sample::at() };
         GROUP_STRICT_MFA(&[7; 16]) = ();
         UNCONFIRMED_MFA(&[7; 16]) = ();

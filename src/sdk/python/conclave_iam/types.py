@@ -1353,6 +1353,8 @@ class Client(TypedDict):
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    shared_sessions: NotRequired[bool]
+    """Whether client credentials with a secret get many tokens from one session."""
     sign_in_url: NotRequired[str]
     """Its own sign-in page."""
     theme: NotRequired[str]
@@ -1636,6 +1638,11 @@ class ClientPatch(TypedDict):
     """The ID or name of the service account that the client acts as with client credentials."""
     shared_groups: NotRequired[SharedGroups | None]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    shared_sessions: NotRequired[bool | None]
+    """Whether client credentials with a secret get their tokens from shared sessions, mostly without a write. Then
+    revoking one token revokes all of its session, and the audit log has the session, not each token. Default:
+    `false`.
+    """
     sign_in_url: NotRequired[str | None]
     """Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
     passwords, so setting it requires `*`.
@@ -4365,6 +4372,11 @@ class NewClient(TypedDict):
     """The ID or name of the service account that the client acts as with client credentials."""
     shared_groups: NotRequired[SharedGroups | None]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    shared_sessions: NotRequired[bool | None]
+    """Whether client credentials with a secret get their tokens from shared sessions, mostly without a write. Then
+    revoking one token revokes all of its session, and the audit log has the session, not each token. Default:
+    `false`.
+    """
     sign_in_url: NotRequired[str | None]
     """Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
     passwords, so setting it requires `*`.
@@ -4445,6 +4457,8 @@ class NewClientWithSecret(TypedDict):
     """SAML 2.0, for an application that signs its users in that way."""
     shared_groups: NotRequired[SharedGroups]
     """The groups that the application is told about. Default: those in `access`; all, if it names none."""
+    shared_sessions: NotRequired[bool]
+    """Whether client credentials with a secret get many tokens from one session."""
     sign_in_url: NotRequired[str]
     """Its own sign-in page."""
     theme: NotRequired[str]

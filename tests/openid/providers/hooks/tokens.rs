@@ -283,3 +283,42 @@ async fn an_invalid_denial_admits_nobody_even_if_failures_do() {
         job.token(0, &CREDENTIALS).await.is(status);
     }
 }
+
+#[tokio::test]
+async fn a_shared_session_is_reused_only_while_the_hook_allows_it_with_the_same_values() {
+    let hooked = Hooked::new(1).await;
+    let (stage, receiver) = (&hooked.stage, &hooked.receiver);
+    let job = hooked.add_machine("job").await;
+    let claim = json!({"name": "plan", "from": "hook.plan", "in": ["access_token"]});
+    hooked.add_application(json!({"resources": [API], "claims": [claim]})).await;
+    stage
+        .api("PATCH", "/clients/job", json!({"shared_sessions": true, "default_resource": API}))
+        .await
+        .is(200);
+    hooked.add("billing", "token", json!({})).await;
+    let read = |reply: Reply| {
+        let token = claims(&reply.is(200).text("access_token"));
+        (token["sid"].as_str().unwrap().to_owned(), token["plan"].clone())
+    };
+    let get_token = async |plan: &str| {
+        receiver.respond("billing", &json!({"values": {"plan": plan}}));
+        let (session, claimed) = read(job.token(0, &CREDENTIALS).await);
+        assert_eq!((claimed, receiver.take().len()), (json!(plan), 1));
+        session
+    };
+
+    let first = get_token("pro").await;
+    assert_eq!(get_token("pro").await, first);
+    let second = get_token("max").await;
+    assert_ne!(second, first);
+
+    let path = format!("/sessions/{second}");
+    let ending = async { stage.account.ask(&stage.client, 0, "DELETE", &path).await };
+    let (third, plan) = read(hooked.meanwhile(job.token(0, &CREDENTIALS), ending).await);
+    assert!(third != second && plan == "max");
+
+    receiver.respond_raw("billing", PASS);
+    assert_eq!(read(job.token(0, &CREDENTIALS).await).1, Value::Null);
+    receiver.respond("billing", &json!({"deny": {"message": "Unpaid"}}));
+    job.token(0, &CREDENTIALS).await.is(400);
+}

@@ -164,6 +164,7 @@ fn of_options(options: &Options) -> Facts {
         withholds_scopes,
         revokes_on_lost_claims,
         keeps_no_accounts,
+        shares_sessions,
         organizations,
         theme,
         sign_in_url,
@@ -199,6 +200,7 @@ fn of_options(options: &Options) -> Facts {
         .with_flag("withhold_scopes", *withholds_scopes)
         .with_flag("revoke_on_lost_claims", *revokes_on_lost_claims)
         .with_flag("keeps_no_accounts", *keeps_no_accounts)
+        .with_flag("shared_sessions", *shares_sessions)
         .with_optional("organizations", (organizations.mode != Mode::Off).then(|| organizations.mode.name()))
         .with_flag("organization_sign_up", organizations.allows_sign_up)
         .with_optional("theme", theme.as_ref())

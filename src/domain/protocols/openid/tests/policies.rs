@@ -46,7 +46,7 @@ fn delete_policy() -> Action {
     Action::AccessPolicy(DeletePolicy(recent_sign_in().name))
 }
 
-fn set_office(range: &str) -> Action {
+pub(super) fn set_office(range: &str) -> Action {
     Action::AccessPolicy(SetNetwork(Network::parse("office", &[range]).unwrap()))
 }
 

@@ -97,7 +97,10 @@ const REASONS: [(&str, &[&str]); 16] = [
         "It is a part of a restore in steps. `stepped_restores` tests that this ends like the restore of these histories.",
         &["Restore", "AbandonRestore"],
     ),
-    ("It runs `OpenProgram` and `UseAssertion`, after checks that only reject.", &["OpenId ConfirmProgram"]),
+    (
+        "It runs `OpenProgram`, and maybe `UseAssertion`, after checks that only reject.",
+        &["OpenId ConfirmProgram", "OpenId OpenSharedSession"],
+    ),
     ("It moves audit records to files, which no guard reads. `files` tests it.", &["Trail"]),
     ("It writes no row that decides access. `leavers` adds it to these histories.", &["Offboarding"]),
 ];

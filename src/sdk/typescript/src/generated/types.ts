@@ -1304,6 +1304,8 @@ export interface Client {
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups;
+  /** Whether client credentials with a secret get many tokens from one session. */
+  shared_sessions?: boolean;
   /** Its own sign-in page. */
   sign_in_url?: string;
   /** The name of its theme. */
@@ -1603,6 +1605,12 @@ export interface ClientPatch {
   service_account?: string | null;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups | null;
+  /**
+   * Whether client credentials with a secret get their tokens from shared sessions, mostly without a write. Then
+   * revoking one token revokes all of its session, and the audit log has the session, not each token. Default:
+   * `false`.
+   */
+  shared_sessions?: boolean | null;
   /**
    * Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
    * passwords, so setting it requires `*`.
@@ -4322,6 +4330,12 @@ export interface NewClient {
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups | null;
   /**
+   * Whether client credentials with a secret get their tokens from shared sessions, mostly without a write. Then
+   * revoking one token revokes all of its session, and the audit log has the session, not each token. Default:
+   * `false`.
+   */
+  shared_sessions?: boolean | null;
+  /**
    * Its own sign-in page, in place of the hosted one: an `https` URL of at most 200 characters. That page sees
    * passwords, so setting it requires `*`.
    */
@@ -4405,6 +4419,8 @@ export interface NewClientWithSecret {
   saml?: ClientSaml;
   /** The groups that the application is told about. Default: those in `access`; all, if it names none. */
   shared_groups?: SharedGroups;
+  /** Whether client credentials with a secret get many tokens from one session. */
+  shared_sessions?: boolean;
   /** Its own sign-in page. */
   sign_in_url?: string;
   /** The name of its theme. */
