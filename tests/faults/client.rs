@@ -94,6 +94,12 @@ impl Ask {
         ask
     }
 
+    pub(crate) fn form(self, body: &str) -> Self {
+        let mut ask = self.header("content-type", "application/x-www-form-urlencoded");
+        *ask.request.body_mut() = body.to_owned().into();
+        ask
+    }
+
     pub(crate) fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
         self

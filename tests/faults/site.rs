@@ -61,6 +61,7 @@ impl Site {
         let round_trip = net.links.round_trip();
 
         let crew = Crew::grown(net, plan.machines, options).await;
+        crew.insist(&["openid", "base", "https://id.faults.test"]).await;
         let world = World::open(crew.running()).await;
         world.set_round_trip(round_trip);
         let load = Load::start(&world).await;

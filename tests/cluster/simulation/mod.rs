@@ -18,6 +18,7 @@ mod history;
 mod old_records;
 mod operations;
 mod people;
+mod shared_sessions;
 mod system;
 
 use std::sync::Arc;

@@ -36,6 +36,10 @@ pub(super) enum Bug {
     ReleasedAfterOne,
     /// Files are taken away while their audit records are still kept.
     EndedTooEarly,
+    /// A node that remembers a shared session judges further grants by the rows of that time.
+    CachedRows,
+    /// Such a node judges them by its current rows, but also without a read lease.
+    CacheWithoutLease,
 }
 
 /// The applications of all nodes that run. Clones are the same.

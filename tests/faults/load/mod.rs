@@ -1,5 +1,6 @@
 //! People who use the cluster all the time, on all machines, and write down what they see.
 
+mod machines;
 mod names;
 mod refresh;
 mod registers;
@@ -41,8 +42,8 @@ pub(crate) struct World {
     is_paused: AtomicBool,
     /// The longest one between machines.
     round_trip: Mutex<Duration>,
-    /// Access tokens whose revocation was acknowledged, with their numbers in the history.
-    revoked: Mutex<Vec<(usize, String)>>,
+    /// Credentials whose revocation was acknowledged.
+    revoked: Mutex<Vec<revocations::Revocable>>,
 }
 
 /// What came of a request that was repeated where that was needed.
@@ -197,6 +198,7 @@ impl Load {
         registers::prepare(world).await;
         revocations::prepare(world).await;
         refresh::prepare(world).await;
+        machines::prepare(world).await;
         let mut people = Vec::new();
         for person in 0..4 {
             // Two of them wait for each answer as long as it takes; the others try elsewhere.
@@ -211,6 +213,7 @@ impl Load {
             people.push(tokio::spawn(revocations::live(Arc::clone(world), person)));
         }
         people.push(tokio::spawn(refresh::live(Arc::clone(world))));
+        people.push(tokio::spawn(machines::live(Arc::clone(world))));
         Self { world: Arc::clone(world), people }
     }
 

@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::time::sleep;
 
 use super::{PACE, World};
-use crate::client::{Client, REQUEST_TIMEOUT};
+use crate::client::{Ask, Client, REQUEST_TIMEOUT, Reply};
 use crate::crew::eventually;
 use crate::history::{Op, Outcome, What};
 
@@ -49,16 +49,50 @@ pub(super) async fn live(world: Arc<World>, person: usize) {
     }
 }
 
-/// An access token, and how it can be ended.
-struct Token {
-    number: usize,
-    text: String,
-    /// Below the account; alternately the key that opened the session, and the session itself.
-    end: String,
+/// A credential or a right, and the request below the account that revokes it.
+#[derive(Clone, Debug)]
+pub(super) struct Revocable {
+    pub(super) number: usize,
+    pub(super) probe: Probe,
+    pub(super) method: &'static str,
+    pub(super) path: String,
+}
+
+/// A request that a read lease serves, and that shows whether something is still granted.
+#[derive(Clone, Debug)]
+pub(super) struct Probe {
+    path: String,
+    credential: Credential,
+    /// `None` if the response decides nothing.
+    judge: fn(&Reply) -> Option<bool>,
+}
+
+#[derive(Clone, Debug)]
+enum Credential {
+    Bearer(String),
+    Form(String),
+}
+
+impl Probe {
+    pub(super) fn form(path: String, form: String, judge: fn(&Reply) -> Option<bool>) -> Self {
+        Self { path, credential: Credential::Form(form), judge }
+    }
+
+    pub(super) fn judge_status(reply: &Reply) -> Option<bool> {
+        matches!(reply.status, 200 | 401).then_some(reply.status == 200)
+    }
+
+    pub(super) fn ask(&self, client: &Client, machine: usize, timeout: Duration) -> Ask {
+        let ask = match &self.credential {
+            Credential::Bearer(token) => client.ask(machine, "GET", &self.path).by(token),
+            Credential::Form(form) => client.ask(machine, "POST", &self.path).form(form),
+        };
+        ask.timeout(timeout)
+    }
 }
 
 /// A new key, and a session that was opened with it.
-async fn sign_in(world: &World, client: &Client, person: usize) -> Option<Token> {
+async fn sign_in(world: &World, client: &Client, person: usize) -> Option<Revocable> {
     let (number, name) = (world.number(), name(person));
     let (path, key) = (format!("/service-accounts/{name}/keys"), format!("key-{number}"));
     let short = REQUEST_TIMEOUT / 8;
@@ -77,19 +111,24 @@ async fn sign_in(world: &World, client: &Client, person: usize) -> Option<Token>
     if signed.outcome != Outcome::Done {
         return None;
     }
-    let end = match number % 2 {
+    let probe = Probe {
+        path: world.at("/check?permission=reports:read"),
+        credential: Credential::Bearer(signed.reply.text("access_token")),
+        judge: Probe::judge_status,
+    };
+    let path = match number % 2 {
         0 => format!("/service-accounts/{name}/keys/{}", made.reply.text("key_id")),
         _ => format!("/sessions/{}", signed.reply.text("session")),
     };
-    Some(Token { number, text: signed.reply.text("access_token"), end })
+    Some(Revocable { number, probe, method: "DELETE", path })
 }
 
 /// Revokes it while it is in use everywhere.
-async fn end(world: &World, client: &Client, token: &Token) {
+pub(super) async fn end(world: &World, client: &Client, token: &Revocable) -> Outcome {
     let is_over = AtomicBool::new(false);
     let using = join_all(world.everywhere().into_iter().map(async |machine| {
         while !is_over.load(Ordering::Relaxed) {
-            check(world, client, machine, token.number, &token.text, REQUEST_TIMEOUT / 8).await;
+            check(world, client, machine, token.number, &token.probe, REQUEST_TIMEOUT / 8).await;
             sleep(PACE).await;
         }
     }));
@@ -99,37 +138,33 @@ async fn end(world: &World, client: &Client, token: &Token) {
         let begun = world.recorder.now();
         let answer = world
             .insist(TRIES, |machine| {
-                world.ask(client, machine, "DELETE", &token.end).key(&key).timeout(REQUEST_TIMEOUT / 8)
+                world.ask(client, machine, token.method, &token.path).key(&key).timeout(REQUEST_TIMEOUT / 8)
             })
             .await;
         let (what, ended) = (What::Revoke { token: token.number }, world.recorder.now());
         world.recorder.add(Op { what, machine: answer.machine, begun, ended, outcome: answer.outcome });
         if answer.outcome == Outcome::Done {
-            world.revoked.lock().unwrap().push((token.number, token.text.clone()));
+            world.revoked.lock().unwrap().push(token.clone());
         }
         sleep(AFTERWARDS).await;
         is_over.store(true, Ordering::Relaxed);
+        answer.outcome
     };
-    tokio::join!(using, revoking);
+    tokio::join!(using, revoking).1
 }
 
-/// Sends a permission check, which a read lease serves: 200 and 401 tell whether the token is valid. Whether it was answered.
-async fn check(
+/// Sends a probe, and records its result. Whether there was one.
+pub(super) async fn check(
     world: &World,
     client: &Client,
     machine: usize,
     token: usize,
-    text: &str,
+    probe: &Probe,
     timeout: Duration,
 ) -> bool {
-    let path = world.at("/check?permission=reports:read");
     let begun = world.recorder.now();
-    let reply = world.try_with(machine, &client.ask(machine, "GET", &path).by(text).timeout(timeout)).await;
-    let granted = match reply.status {
-        200 => true,
-        401 => false,
-        _ => return false,
-    };
+    let reply = world.try_with(machine, &probe.ask(client, machine, timeout)).await;
+    let Some(granted) = (probe.judge)(&reply) else { return false };
     let (what, ended) = (What::Check { token, granted }, world.recorder.now());
     world.recorder.add(Op { what, machine, begun, ended, outcome: Outcome::Done });
     true
@@ -138,9 +173,9 @@ async fn check(
 /// Tries tokens that were revoked on a machine, at the end.
 pub(super) async fn check_all(world: &World, client: &Client, machine: usize) {
     let revoked = world.revoked.lock().unwrap().clone();
-    for (number, text) in revoked.iter().rev().take(AT_THE_END) {
+    for Revocable { number, probe, .. } in revoked.iter().rev().take(AT_THE_END) {
         eventually("a token is judged", async || {
-            check(world, client, machine, *number, text, REQUEST_TIMEOUT).await.then_some(())
+            check(world, client, machine, *number, probe, REQUEST_TIMEOUT).await.then_some(())
         })
         .await;
     }
