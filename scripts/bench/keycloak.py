@@ -155,7 +155,7 @@ def start_keycloak(stack: ExitStack, bench: Any) -> Server:
     return Server(node, node.list_pids, REALM, clients, clients["RS256"], "username", partial(node.copy_users, LOGINS[0]))
 
 
-def start_conclave(stack: ExitStack, bench: Any, port: int, nodes: int = 1, can_share: bool = True, **settings: str) -> Server:
+def start_conclave(stack: ExitStack, bench: Any, port: int, settings: dict[str, str], nodes: int = 1, can_share: bool = True) -> Server:
     cluster = stack.enter_context(Cluster(bench, port, nodes=nodes, **HASH, **settings))
     node = cluster.leader()
     account = seed.account(node.url)
@@ -212,9 +212,9 @@ def measure_with_many_users(figures: Figures, name: str, server: Server) -> None
 def keycloak(bench: Any) -> None:
     figures = Figures("keycloak", f"one node with a read lease against one of Keycloak on PostgreSQL, with {CONNECTIONS} connections")
     with ExitStack() as stack:
-        ours = {"Conclave": start_conclave(stack, bench, bench.port, **LEASES)}
+        ours = {"Conclave": start_conclave(stack, bench, bench.port, LEASES)}
         if earlier := find_earlier(bench):
-            ours["earlier release"] = start_conclave(stack, earlier, bench.port + 10, can_share=False, **LEASES)
+            ours["earlier release"] = start_conclave(stack, earlier, bench.port + 10, LEASES, can_share=False)
         servers = {"Keycloak": start_keycloak(stack, bench), **ours}
 
         for name, server in servers.items():
@@ -223,7 +223,7 @@ def keycloak(bench: Any) -> None:
         wait_for_leases([server.url for server in ours.values()])
 
         single_nodes = dict(servers)
-        servers["three nodes"] = ours["three nodes"] = start_conclave(stack, bench, bench.port + 20, nodes=3)
+        servers["three nodes"] = ours["three nodes"] = start_conclave(stack, bench, bench.port + 20, {}, nodes=3)
         for name, server in servers.items():
             warm_up(server, 0 if name in ours else WARM_UP_S)
 
