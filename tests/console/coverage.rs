@@ -141,6 +141,10 @@ async fn furnish(cluster: &Own, account: &Account) {
     let workload =
         json!({"label": "Deploy", "issuer": "https://ci.stories.test", "claims": {"sub": "deploy"}});
     account.send(cluster, 0, "POST", "/clients/active/federated-credentials", workload).await.is(201);
+    account
+        .send(cluster, 0, "POST", "/clients", json!({"name": "Job", "service_account": "robot"}))
+        .await
+        .is(201);
     let saml = json!({"name": "CRM", "saml": {}, "access": {"everyone": true}});
     account.send(cluster, 0, "POST", "/clients", saml).await.is(201);
     let wiki = json!({"name": "Wiki", "proxy": {"origins": ["https://wiki.stories.test"]}, "access": {"everyone": true}});
