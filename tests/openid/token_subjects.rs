@@ -169,6 +169,8 @@ async fn a_token_reaches_only_its_organization_whatever_its_owner_may_do() {
         (&acme, ["granted", "wrong_organization"]),
         ("notes/globex", ["wrong_organization", "wrong_organization"]),
         ("organization/acme", ["wrong_organization", "wrong_organization"]),
+        ("organization/42", ["wrong_organization", "granted"]),
+        ("organization/0b6f1c3e-6a1b-4c3d-8e4f-0123456789a1", ["wrong_organization", "granted"]),
         ("notes/unregistered", ["wrong_organization", "granted"]),
         ("user/sam", ["wrong_organization", "granted"]),
     ] {

@@ -115,9 +115,17 @@ pub fn has_any(rows: &dyn Read, account: AccountId) -> bool {
     count(rows, account, 1) > 0
 }
 
-/// Whether the account has or had one. Otherwise, resources of the type `organization` are those of its applications.
-pub(crate) fn is_in_use(rows: &dyn Read, account: AccountId) -> bool {
-    has_any(rows, account) || tables::RETIRED_SLUG.count(rows, account, &[], 1) > 0
+/// Whether the resource has the ID or the slug of an organization, also of a deleted one. All other resources of the type
+/// `organization` are those of applications.
+pub(crate) fn is_named_by(rows: &dyn Read, account: AccountId, resource: &Target) -> bool {
+    let Some(text) = resource.id().filter(|_| resource.kind() == Some(RESOURCE_TYPE)) else { return false };
+
+    match text.parse::<GroupId>() {
+        Ok(id) => tables::GROUP_OWNER.has(rows, account, id.uuid().as_bytes()),
+        Err(_) => {
+            Slug::parse(&text.to_ascii_lowercase()).is_ok_and(|slug| !is_slug_free(rows, account, &slug))
+        }
+    }
 }
 
 /// The number of organizations, counted up to `limit`.

@@ -127,10 +127,10 @@ impl<'c> Case<'c> {
             return targets.any(|on| organization::id_in(on) == Some(own));
         }
 
-        // It need not exist: it may be deleted, named by its slug, or among the ancestors that were not read.
-        let may_be_in_one = self.reach.has_too_many_ancestors
-            || targets.any(|on| on.is_single() && on.kind() == Some(organization::RESOURCE_TYPE));
-        !(may_be_in_one && organization::is_in_use(self.facts.rows, self.facts.account))
+        let Facts { rows, account, .. } = self.facts;
+        // One may be among the ancestors that were not read.
+        let is_unknown = self.reach.has_too_many_ancestors && organization::groups::are_used(rows, account);
+        !is_unknown && !targets.any(|on| organization::is_named_by(rows, account, on))
     }
 
     fn list_conditions(&self) -> Result<Vec<Condition>, Rejection> {
