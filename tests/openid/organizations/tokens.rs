@@ -160,3 +160,38 @@ async fn the_claims_are_reserved_only_for_clients_that_use_organizations() {
     }
     assert_eq!(claims(&tokens.text("id_token"))["org_id"], product.acme);
 }
+
+#[tokio::test]
+async fn a_lost_role_signs_out_for_good_where_the_application_asks_for_that() {
+    let cluster = Own::start(1, "outbound_allow = ['127.0.0.1']\n").await;
+    set_base(&cluster.nodes[0], OPENID_BASE).await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let uri = format!("http://{}/logout", listener.local_addr().unwrap());
+    let settings = json!({
+        "organizations": "required", "revoke_on_lost_claims": true, "backchannel_logout_uri": uri, "allow_http": true,
+    });
+    let product = Product::of(&cluster, Account::open(&cluster).await, settings).await;
+    let sign_in = async |organization: &str| {
+        let tab = product.sign_in("carla", &[("organization", organization)]).await;
+        product.redeem(&tab).await.text("access_token")
+    };
+    let of_globex = sign_in("globex").await;
+
+    let of_acme = sign_in("acme").await;
+    product.set_member("acme", "carla", "viewer").await;
+    product.set_member("acme", "carla", "editor").await;
+    product.application.userinfo(0, &of_acme).await.is(401);
+    timeout(TEST_TIMEOUT, receive_logout(&listener)).await.unwrap();
+
+    let to_all = json!({
+        "principal": format!("groups/{}", product.acme), "role": "viewer", "on": format!("organization/{}", product.acme),
+    });
+    let binding = product.send("POST", "/bindings", to_all.clone()).await.is(201).text("id");
+    let of_acme = sign_in("acme").await;
+    product.delete(&format!("/bindings/{binding}")).await;
+    product.send("POST", "/bindings", to_all).await.is(201);
+    product.application.userinfo(0, &of_acme).await.is(401);
+    timeout(TEST_TIMEOUT, receive_logout(&listener)).await.unwrap();
+
+    product.application.userinfo(0, &of_globex).await.is(200);
+}

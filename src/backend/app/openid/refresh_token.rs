@@ -43,7 +43,7 @@ impl App {
         request: &Request,
     ) -> Result<(Session, View, Timestamp), Failure> {
         if idle::deadline(view, account, &client.row.id, &session)?.is_none()
-            && claimed::is_recorded(view, account, &session)?
+            && claimed::is_recorded(view, account, &session, now)?
         {
             return Ok((session, view.clone(), now));
         }

@@ -237,7 +237,7 @@ impl<'a> Basis<'a> {
         }
 
         if let Some(claimed) = self.claimed
-            && !claimed.are_held(rows, account, &self.principal)?
+            && !claimed.are_held(rows, account, &self.principal, now)?
         {
             return Ok(Some(Lapse::ClaimLost));
         }

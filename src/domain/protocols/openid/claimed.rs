@@ -21,6 +21,7 @@ use super::session::{self as client_session, ClientSession};
 use crate::end_date::{self, Asserted, Expiring, UsedGrants};
 use crate::group::{self, nested};
 use crate::guard::Diff;
+use crate::organization::{self, members};
 use crate::rows::tables;
 use crate::saml::application as saml;
 use crate::session::{self, Session};
@@ -34,6 +35,9 @@ use crate::{
 pub struct ClaimedGrants {
     pub groups: BTreeSet<GroupId>,
     pub roles: BTreeSet<RoleName>,
+    /// Those of `org_roles`. Not stored if it is empty, so that earlier releases can read the row.
+    #[serde(deserialize_with = "crate::rows::added", skip_serializing_if = "BTreeSet::is_empty")]
+    pub organization_roles: BTreeSet<(GroupId, RoleName)>,
 }
 
 /// The same for all sign-ins of one browser to an application.
@@ -59,6 +63,7 @@ struct Recipient<'a> {
     client: &'a ClientId,
     resources: &'a [Label],
     scopes: Vec<&'a str>,
+    organization: Option<GroupId>,
 }
 
 /// The most sessions and sign-ins that a new date reaches in one command. The others get it with their next refresh.
@@ -70,7 +75,7 @@ const ROLE_TAG: u8 = b'r';
 
 impl ClaimedGrants {
     pub(crate) fn is_empty(&self) -> bool {
-        self.groups.is_empty() && self.roles.is_empty()
+        self.groups.is_empty() && self.roles.is_empty() && self.organization_roles.is_empty()
     }
 
     /// Whether the principal still has them all, in whatever way.
@@ -79,9 +84,18 @@ impl ClaimedGrants {
         rows: &dyn Read,
         account: AccountId,
         principal: &Principal,
+        now: Timestamp,
     ) -> Result<bool, Rejection> {
         if self.is_empty() {
             return Ok(true);
+        }
+
+        let mut held = BTreeSet::new();
+        for id in self.list_organizations() {
+            held.extend(read_organization_roles(rows, account, id, principal, now)?);
+        }
+        if !self.organization_roles.is_subset(&held) {
+            return Ok(false);
         }
 
         let groups = nested::all_groups_of(rows, account, principal)?;
@@ -93,15 +107,24 @@ impl ClaimedGrants {
 
     /// Returns whether any was new.
     fn add(&mut self, other: &Self) -> bool {
-        let has_more = !other.groups.is_subset(&self.groups) || !other.roles.is_subset(&self.roles);
+        let has_more = !other.groups.is_subset(&self.groups)
+            || !other.roles.is_subset(&self.roles)
+            || !other.organization_roles.is_subset(&self.organization_roles);
         self.groups.extend(&other.groups);
         self.roles.extend(other.roles.iter().cloned());
+        self.organization_roles.extend(other.organization_roles.iter().cloned());
         has_more
     }
 
+    fn list_organizations(&self) -> BTreeSet<GroupId> {
+        self.organization_roles.iter().map(|(id, _)| *id).collect()
+    }
+
     fn mark(&self, context: &mut Context<'_>, until: Timestamp) -> Result<(), Rejection> {
-        let of_groups = self.groups.iter().map(|group| group_key(*group));
-        for key in of_groups.chain(self.roles.iter().map(role_key)) {
+        let groups = self.groups.iter().copied().chain(self.list_organizations());
+        let roles = self.roles.iter().chain(self.organization_roles.iter().map(|(_, role)| role));
+
+        for key in groups.map(group_key).chain(roles.map(role_key)) {
             let stored = tables::CLAIM_MARK.get(context.rows, context.account, &key)?;
             if stored.is_none_or(|row| row.value.expires_at < until) {
                 let mark = ClaimMark { expires_at: until.plus(MARK_MARGIN) };
@@ -187,7 +210,8 @@ pub(crate) fn record(
         return Ok(());
     };
 
-    let claimed = Recipient::of_session(&own).find_claimed(context.rows, context.account, &principal)?;
+    let recipient = Recipient::of_session(context.rows, context.account, id, &own)?;
+    let claimed = recipient.find_claimed(context.rows, context.account, &principal, context.at)?;
     if own.claimed.add(&claimed) {
         claimed.mark(context, expires_at)?;
         client_session::put(context, id, &own)?;
@@ -198,9 +222,15 @@ pub(crate) fn record(
 }
 
 /// Whether new tokens of a session would claim nothing that [`record`] must store.
-pub fn is_recorded(rows: &dyn Read, account: AccountId, session: &Session) -> Result<bool, Rejection> {
+pub fn is_recorded(
+    rows: &dyn Read,
+    account: AccountId,
+    session: &Session,
+    now: Timestamp,
+) -> Result<bool, Rejection> {
     let Some(mut own) = client_session::find(rows, account, session.id)? else { return Ok(true) };
-    let claimed = Recipient::of_session(&own).find_claimed(rows, account, &session.principal)?;
+    let recipient = Recipient::of_session(rows, account, session.id, &own)?;
+    let claimed = recipient.find_claimed(rows, account, &session.principal, now)?;
     Ok(!own.claimed.add(&claimed) || level::of(rows)? < level::CLAIMED_GRANTS)
 }
 
@@ -227,8 +257,9 @@ fn record_sign_in(context: &mut Context<'_>, key: &TargetKey, scopes: &[Label]) 
 
     terms.claims.scopes.extend(scopes.iter().filter(|one| end_date::reveals_grants(one.as_str())).cloned());
     let scopes = terms.claims.scopes.iter().map(Label::as_str).collect();
-    let recipient = Recipient { client: &key.client, resources: &terms.resources, scopes };
-    let claimed = recipient.find_claimed(context.rows, account, &Principal::User(key.user))?;
+    let organization = organization::sessions::of_target(context.rows, account, key)?;
+    let recipient = Recipient { client: &key.client, resources: &terms.resources, scopes, organization };
+    let claimed = recipient.find_claimed(context.rows, account, &Principal::User(key.user), context.at)?;
     terms.claims.grants.add(&claimed);
 
     // A new sign-in has extended the target.
@@ -240,9 +271,15 @@ fn record_sign_in(context: &mut Context<'_>, key: &TargetKey, scopes: &[Label]) 
 }
 
 impl<'a> Recipient<'a> {
-    fn of_session(own: &'a ClientSession) -> Self {
+    fn of_session(
+        rows: &dyn Read,
+        account: AccountId,
+        id: SessionId,
+        own: &'a ClientSession,
+    ) -> Result<Self, Rejection> {
         let scopes = own.scopes.iter().map(Label::as_str).collect();
-        Self { client: &own.client, resources: &own.resources, scopes }
+        let organization = organization::access::of_session(rows, account, id)?;
+        Ok(Self { client: &own.client, resources: &own.resources, scopes, organization })
     }
 
     /// What its claims say about the principal now, as far as a loss must end the session.
@@ -251,6 +288,7 @@ impl<'a> Recipient<'a> {
         rows: &dyn Read,
         account: AccountId,
         principal: &Principal,
+        now: Timestamp,
     ) -> Result<ClaimedGrants, Rejection> {
         let tracks_all = tracks_all(rows, account, self.client);
         if !tracks_all && end_date::earliest(rows, account, principal)?.is_none() {
@@ -271,7 +309,13 @@ impl<'a> Recipient<'a> {
 
         let used = self.read_used(rows, account)?;
         roles.retain(|role| used.has_role(rows, account, role));
-        Ok(ClaimedGrants { groups: groups.ids().filter(|group| used.has_group(*group)).collect(), roles })
+        let groups = groups.ids().filter(|group| used.has_group(*group)).collect();
+
+        let organization_roles = match self.organization {
+            Some(id) if tracks_all => read_organization_roles(rows, account, id, principal, now)?,
+            Some(_) | None => BTreeSet::new(),
+        };
+        Ok(ClaimedGrants { groups, roles, organization_roles })
     }
 
     /// Forward auth needs nothing: each request gets the current headers.
@@ -290,6 +334,17 @@ impl<'a> Recipient<'a> {
         }
         Ok(used)
     }
+}
+
+fn read_organization_roles(
+    rows: &dyn Read,
+    account: AccountId,
+    id: GroupId,
+    principal: &Principal,
+    now: Timestamp,
+) -> Result<BTreeSet<(GroupId, RoleName)>, Rejection> {
+    let Principal::User(user) = *principal else { return Ok(BTreeSet::new()) };
+    Ok(members::roles_of(rows, account, id, user, now)?.into_iter().map(|role| (id, role)).collect())
 }
 
 fn group_key(group: GroupId) -> Vec<u8> {

@@ -79,7 +79,7 @@ pub fn find_reusable(
     let addresses = policy_sessions::terms_of(rows, account, id)?.addresses;
     let is_complete = addresses == policy_sessions::addresses_of_service(rows, account, address)
         && api_access::mark_of(rows, account, id)? == api_access::choose_mark(rows, account, &own)?
-        && claimed::is_recorded(rows, account, &session)?
+        && claimed::is_recorded(rows, account, &session, now)?
         && !status_list::lacks_entry(rows, account, &session)?;
     Ok(is_complete.then_some(session))
 }

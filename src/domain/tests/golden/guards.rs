@@ -114,11 +114,18 @@ pub(super) fn lines(text: &mut String) {
     };
     one("Target+terms", &Target { terms: Some(terms.clone()), ..openid::stored_target() }, text);
 
-    let claimed =
-        ClaimedGrants { groups: [super::samples::group()].into(), roles: [super::samples::role()].into() };
+    let claimed = ClaimedGrants {
+        groups: [super::samples::group()].into(),
+        roles: [super::samples::role()].into(),
+        ..ClaimedGrants::default()
+    };
     let claims = SignInClaims { scopes: [label()].into(), grants: claimed.clone() };
     one("Target+claims", &Target { terms: Some(Terms { claims, ..terms }), ..openid::stored_target() }, text);
     one("ClientSession+claimed", &ClientSession { claimed, ..openid::stored_session() }, text);
+
+    let organization_roles = [(super::samples::group(), super::samples::role())].into();
+    let claimed = ClaimedGrants { organization_roles, ..ClaimedGrants::default() };
+    one("ClientSession+organization_roles", &ClientSession { claimed, ..openid::stored_session() }, text);
 
     let expired =
         Expired { changed_at: at(), idle_until: at(), cookies_until: at(), origins: vec![(label(), at())] };

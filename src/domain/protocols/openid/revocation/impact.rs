@@ -47,6 +47,7 @@ impl Impact {
         if is_restricted || claimed::has_marks(diff.after, diff.account) {
             impact.add_members(diff, is_sweeping)?;
             impact.add_group_rights(diff)?;
+            impact.add_organization_roles(diff)?;
             impact.add_hidden_ranges(diff)?;
         }
         if is_restricted {
@@ -242,9 +243,34 @@ impl Impact {
         if diff.touches(&tables::GROUP_MEMBER) && organization::groups::are_used(diff.after, diff.account) {
             for change in diff.of(&tables::GROUP_MEMBER)? {
                 let (id, member) = group::parse_member_key(&change.key)?;
-                if organization::groups::owner_of(diff.after, diff.account, id)? == Some(id) {
+                if find_owner(diff, id)?.is_some_and(|owner| owner == id || has_claimed_roles(diff, owner)) {
                     self.side_of(&change).principals.push(member);
                 }
+            }
+        }
+        Ok(())
+    }
+
+    /// Names the members of a group where it can, because a sweep would hold back all other organizations.
+    fn add_organization_roles(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
+        const MAX_NAMED: usize = organization::SIGN_UP_MAX_MEMBERS as usize;
+
+        let mut seen = BTreeSet::new();
+        for change in diff.of(&tables::BINDING)? {
+            let key = BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
+            if !organization::id_in(&key.on).is_some_and(|id| has_claimed_roles(diff, id)) {
+                continue;
+            }
+
+            let side = self.side_of(&change);
+            match key.grantee {
+                Grantee::Principal(member) => side.principals.push(member),
+                Grantee::Group(id) if seen.insert((id, change.is_removed())) => {
+                    let members = group::members_of(&diff.before(), diff.account, id, None, MAX_NAMED + 1)?;
+                    side.is_wide |= members.len() > MAX_NAMED;
+                    side.principals.extend(members);
+                }
+                Grantee::Group(_) => {}
             }
         }
         Ok(())
@@ -263,6 +289,20 @@ impl Impact {
         }
         Ok(())
     }
+}
+
+/// The organization of a group, which the command may have deleted.
+fn find_owner(diff: &Diff<'_>, group: GroupId) -> Result<Option<GroupId>, Rejection> {
+    match organization::groups::owner_of(diff.after, diff.account, group)? {
+        None => organization::groups::owner_of(&diff.before(), diff.account, group),
+        owner @ Some(_) => Ok(owner),
+    }
+}
+
+/// A deleted organization reviews its own members.
+fn has_claimed_roles(diff: &Diff<'_>, organization: GroupId) -> bool {
+    claimed::is_group_marked(diff.after, diff.account, organization)
+        && organization::exists(diff.after, diff.account, organization)
 }
 
 fn named_roles(diff: &Diff<'_>) -> Result<BTreeSet<RoleName>, Rejection> {
