@@ -240,6 +240,8 @@ pub enum Grantee {
     User(String),
     /// By name.
     Group(String),
+    /// All its members, by [`Organization::id`].
+    Organization(String),
 }
 
 /// An application.

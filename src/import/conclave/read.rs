@@ -226,8 +226,11 @@ fn binding(json: Json<'_>) -> Result<Binding, Error> {
     let grantee = match principal.split_once('/') {
         Some(("users", id)) => Grantee::User(id.to_owned()),
         Some(("groups", name)) => Grantee::Group(name.to_owned()),
+        Some(("organizations", id)) => Grantee::Organization(id.to_owned()),
         Some(_) | None => {
-            return Err(json.error("`principal` is neither users/ID nor groups/NAME; correct it"));
+            return Err(
+                json.error("`principal` is not users/ID, groups/NAME or organizations/ID; correct it")
+            );
         }
     };
     let expires_at = time(json, "expires_at", expires_at.as_deref())?;

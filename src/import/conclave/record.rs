@@ -163,7 +163,7 @@ pub(super) struct Identity {
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Binding {
-    /// `users/ID` or `groups/NAME`.
+    /// `users/ID`, `groups/NAME` or `organizations/ID`.
     pub(super) principal: String,
     pub(super) role: String,
     pub(super) on: String,

@@ -126,6 +126,7 @@ fn binding(Binding { grantee, role, resource, expires_at, .. }: Binding) -> reco
     let principal = match grantee {
         Grantee::User(id) => format!("users/{id}"),
         Grantee::Group(name) => format!("groups/{name}"),
+        Grantee::Organization(id) => format!("organizations/{id}"),
     };
     record::Binding { principal, role, on: resource, expires_at: expires_at.map(time) }
 }

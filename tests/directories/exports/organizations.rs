@@ -26,17 +26,46 @@ async fn account_with_member(world: &World) -> Account {
 async fn a_copy_has_the_same_organizations_members_and_roles() {
     let world = World::new();
     let source = account_with_member(&world).await;
+    let acme = source.ask(&world, 0, "GET", "/organizations/acme").await.text("id");
+    let to_all = json!({"principal": format!("groups/{acme}"), "role": "editor", "on": format!("organization/{acme}")});
+    source.send(&world, 0, "POST", "/bindings", to_all).await.is(201);
 
     let target = world.account().await;
     target.import(&world, "").file("export", importable(&world, &source, "conclave").await).run().await;
 
     let (original, copy) = (exported(&world, &source, "").await, exported(&world, &target, "").await);
-    for kind in ["organization", "member", "binding"] {
-        assert_eq!(records(&original, kind).len(), 1, "{kind}");
+    for (kind, count) in [("organization", 1), ("member", 1), ("binding", 2)] {
+        assert_eq!(records(&original, kind).len(), count, "{kind}");
         assert_eq!(records(&copy, kind), records(&original, kind));
     }
     let member = target.ask(&world, 1, "GET", "/organizations/acme/members/ida").await.is(200);
     assert_eq!(member.json["roles"], json!(["editor"]));
+
+    let stranger = json!({"name": "max", "passwordless": true});
+    target.send(&world, 0, "POST", "/users", stranger).await.is(201);
+    target
+        .send(&world, 0, "PUT", "/organizations/acme/members/max", json!({"administrator": true}))
+        .await
+        .is(200);
+    target.ask(&world, 0, "DELETE", "/organizations/acme/members/ida").await.is(204);
+    let changes = target.ask(&world, 0, "GET", "/export?changes_since_import=true").await.is(200).json;
+    assert_eq!([&changes[0]["change"], &changes[0]["name"]], ["organization_removed", "acme"]);
+}
+
+#[tokio::test]
+async fn an_organization_that_is_left_out_leaves_no_roles() {
+    let world = World::new();
+    let source = account_with_member(&world).await;
+    let target = world.account().await;
+    target
+        .send(&world, 0, "POST", "/organizations", json!({"slug": "acme", "name": "Another"}))
+        .await
+        .is(201);
+
+    target.import(&world, "").file("export", importable(&world, &source, "conclave").await).run().await;
+
+    let copy = exported(&world, &target, "").await;
+    assert_eq!(["organization", "member", "binding"].map(|kind| records(&copy, kind).len()), [1, 0, 0]);
 }
 
 #[tokio::test]

@@ -214,9 +214,14 @@ impl Contents<'_> {
             })?;
         }
         self.each_binding(None, |binding| {
-            let Grantee::Principal(principal) = &binding.key.grantee else { return Ok(()) };
-            let Some(user) = self.exported_user(principal)? else { return Ok(()) };
-            write(item::Grantee::User(user.id.to_string()), binding)
+            let grantee = match &binding.key.grantee {
+                Grantee::Principal(principal) => {
+                    self.exported_user(principal)?.map(|user| item::Grantee::User(user.id.to_string()))
+                }
+                Grantee::Group(id) => organization::find(self.rows, self.account, *id)?
+                    .map(|_| item::Grantee::Organization(id.to_string())),
+            };
+            grantee.map_or(Ok(()), |grantee| write(grantee, binding))
         })
     }
 

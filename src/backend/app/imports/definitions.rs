@@ -120,6 +120,9 @@ impl Screen<'_> {
         let (login, grantee) = match &binding.grantee {
             Grantee::User(id) => (id, Some(ImportedGrantee::User(id.clone()))),
             Grantee::Group(name) => (name, self.group(position, name).map(ImportedGrantee::Group)),
+            Grantee::Organization(id) => {
+                (id, self.organizations.find_id(id).map(ImportedGrantee::Organization))
+            }
         };
         let (Some(grantee), Some(role)) = (grantee, self.role(position, &binding.role)) else { return };
         let Ok(on) = Target::parse(&binding.resource) else {
@@ -129,7 +132,7 @@ impl Screen<'_> {
         let expires_at =
             binding.expires_at.map(|date| self.app.time_of(&self.app.cluster.view(), Timestamp(date)));
         let batches = match grantee {
-            ImportedGrantee::User(_) => &mut self.bindings,
+            ImportedGrantee::User(_) | ImportedGrantee::Organization(_) => &mut self.bindings,
             ImportedGrantee::Group(_) => &mut self.definitions.links,
         };
         batches.push(&record(position, Entry::Binding { grantee, role, on, expires_at }), None);

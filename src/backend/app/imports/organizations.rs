@@ -28,6 +28,12 @@ pub(super) struct Organizations {
 
 const LEFT_OUT: &str = "organization_left_out";
 
+impl Organizations {
+    pub(super) fn find_id(&self, at_source: &str) -> Option<GroupId> {
+        self.ids.get(at_source).copied()
+    }
+}
+
 impl Screen<'_> {
     pub(super) fn take_organization(&mut self, at_source: &Organization) -> Result<(), Failure> {
         let (position, alias) = (at_source.position, at_source.slug.as_str());
@@ -40,6 +46,10 @@ impl Screen<'_> {
             );
             return Ok(());
         }
+
+        // Also if it is left out: its members must then get no roles on it.
+        let id = self.choose_id(&at_source.id);
+        self.organizations.ids.insert(at_source.id.clone(), id);
 
         let new = match self.parse_organization(at_source) {
             Ok(new) => new,
@@ -63,14 +73,13 @@ impl Screen<'_> {
         if new.slug.as_str() != alias {
             self.warn(position, "slug_changed", alias, format!("Its slug here is `{}`.", new.slug));
         }
-        if self.new.mode.updates && self.organizations.ids.is_empty() {
+        if self.new.mode.updates && self.organizations.slugs.len() == 1 {
             let detail =
                 "An update adds organizations and members, and removes none. Remove those that have left.";
             self.warn(position, "protection_lost", alias, detail.to_owned());
         }
 
         let domains = self.parse_domains(at_source)?;
-        self.organizations.ids.insert(at_source.id.clone(), new.id);
         let entry = Supplement::Organization(Box::new(ImportedOrganization { new, domains }));
         self.organizations.definitions.push(&record(position, Entry::Supplement(entry)), None);
         Ok(())
@@ -79,7 +88,7 @@ impl Screen<'_> {
     pub(super) fn take_membership(&mut self, membership: &Membership) {
         let Membership { position, organization, user, login, is_administrator, expires_at } =
             membership.clone();
-        let Some(organization) = self.organizations.ids.get(&organization).copied() else { return };
+        let Some(organization) = self.organizations.find_id(&organization) else { return };
 
         let view = self.app.cluster.view();
         let expires_at = expires_at.map(|date| self.app.time_of(&view, Timestamp(date)));

@@ -34,7 +34,7 @@ pub(super) fn find(
 }
 
 /// The organizations that the user has left.
-pub(super) fn list_left(
+pub(crate) fn list_left(
     rows: &dyn Read,
     account: AccountId,
     user: UserId,

@@ -11,7 +11,7 @@ use crate::openid::{legacy_id, secret, source_role};
 use crate::user::{self, User, UserStatus};
 use crate::{
     AccountId, Principal, Read, Rejection, RoleName, Timestamp, directory, end_date, factor, group,
-    membership, saml, service,
+    membership, organization, saml, service,
 };
 
 /// One line of the list. It has no secrets.
@@ -23,7 +23,7 @@ pub struct ChangeSinceImport {
     pub source_id: String,
     pub id: String,
     pub login: String,
-    /// Of the group, role or provider.
+    /// Of the group, role, organization or provider.
     pub name: String,
 }
 
@@ -94,6 +94,11 @@ fn compare_user(
         }
     }
     changes.extend(compare_roles(rows, account, &member, &mark.roles, "role_removed")?);
+
+    for (id, _) in organization::leaving::list_left(rows, account, user.id)? {
+        let left = organization::find(rows, account, id)?;
+        changes.extend(left.map(|row| ("organization_removed", row.value.slug.to_string())));
+    }
     Ok(changes)
 }
 

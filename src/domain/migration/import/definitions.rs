@@ -13,7 +13,7 @@ use crate::role::{self, NewRole};
 use crate::rule::NamedObject;
 use crate::{
     AccountId, Action, GroupId, Label, Principal, Read, Rejection, Reply, RoleName, Sealed, Timestamp, audit,
-    hash_key, level,
+    hash_key, level, organization,
 };
 
 /// Whether an import from this source has created or used the role, and it is gone.
@@ -113,6 +113,11 @@ impl Step<'_> {
     ) -> Result<(), Rejection> {
         let (login, found) = match grantee {
             ImportedGrantee::Group(name) => (name.as_str(), self.group_named(name)?.map(Grantee::Group)),
+            ImportedGrantee::Organization(id) => (
+                "",
+                organization::exists(self.context.rows, self.context.account, *id)
+                    .then_some(Grantee::Group(*id)),
+            ),
             ImportedGrantee::User(id) => {
                 let key = marks::id_key(&self.plan.source, id);
                 let mark = marks::find_user(self.context.rows, self.context.account, &key)?;

@@ -83,8 +83,12 @@ impl Step<'_> {
 
         // The report has a line about a user or an organization that was left out.
         let Some((_, mark)) = marks::resolve_user(rows, account, user_key)? else { return Ok(()) };
-        let Some(row) = organization::find(rows, account, *id)? else { return Ok(()) };
         let user = mark.user;
+        let rejected = self.member_key(REJECTED, *id, user);
+        let Some(row) = organization::find(rows, account, *id)? else {
+            return marks::set(&mut self.context, &rejected);
+        };
+
         let key = self.member_key(ADDED, *id, user);
         if marks::has(rows, account, &key) {
             return Ok(());
@@ -108,7 +112,6 @@ impl Step<'_> {
         if self.perform_all(login, part, actions.into_iter().flatten())? {
             return marks::set(&mut self.context, &key);
         }
-        let rejected = self.member_key(REJECTED, *id, user);
         marks::set(&mut self.context, &rejected)?;
         // She must not stay without her end date.
         self.perform(&Change::RemoveMember { user }.to(*id)).map(drop)
@@ -118,10 +121,6 @@ impl Step<'_> {
     /// on that membership, and no removal would reach them.
     pub(super) fn is_outside_organization(&self, user: UserId, on: &Target) -> Result<bool, Rejection> {
         let (rows, account) = (&*self.context.rows, self.context.account);
-        if !organization::has_any(rows, account) {
-            return Ok(false);
-        }
-
         let ancestors = resource::ancestors_of(rows, account, on)?.unwrap_or_default();
         Ok(ancestors.iter().chain([on]).filter_map(organization::id_in).any(|id| {
             !members::is_member(rows, account, id, user)

@@ -13,7 +13,7 @@ use crate::openid::client::level_of;
 use crate::openid::imported::ImportedClient;
 use crate::role::NewRole;
 use crate::user::attributes::Attributes;
-use crate::{Email, FactorId, Label, PasswordHash, RoleName, Sealed, Timestamp, UserId, UserName};
+use crate::{Email, FactorId, GroupId, Label, PasswordHash, RoleName, Sealed, Timestamp, UserId, UserName};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
@@ -112,6 +112,8 @@ pub enum ImportedGrantee {
     /// By [`ImportedUser::source_id`].
     User(String),
     Group(Label),
+    /// Since [`crate::level::ORGANIZATIONS`].
+    Organization(GroupId),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -29,7 +29,15 @@ pub(super) fn lines(text: &mut String) {
     variants_of("ImportCommand", &commands(), text);
     variants_of("ImportEntry", &entries(), text);
     variants_of("ImportSupplement", &supplements(), text);
-    variants_of("ImportedGrantee", &[ImportedGrantee::User(word()), ImportedGrantee::Group(label())], text);
+    variants_of(
+        "ImportedGrantee",
+        &[
+            ImportedGrantee::User(word()),
+            ImportedGrantee::Group(label()),
+            ImportedGrantee::Organization(super::samples::group()),
+        ],
+        text,
+    );
     variants_of("EmailState", &[EmailState::Entered, EmailState::Claimed, EmailState::Verified], text);
     let stopped = State::Stopped(Stop::Requested);
     variants_of("ImportState", &[State::Running, State::Finished, stopped, State::Failed(word())], text);
