@@ -371,6 +371,7 @@ fn go_to_sign_in(visit: &Visit<'_>, mut authorization: AuthorizationRequest, cli
     let sealed = seal_for_sign_in(visit, &mut authorization, client)?;
 
     if !page.starts_with("providers/")
+        && !providers::of_organization::has_buttons(visit, &authorization, &client.row.id)?
         && let Some(response) =
             super::own_sign_in::leave(visit, (&authorization, &sealed), &client.row.id, is_sign_up)?
     {

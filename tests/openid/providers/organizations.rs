@@ -129,6 +129,18 @@ async fn a_provider_is_found_by_its_organization_or_domain_and_only_for_applicat
 
 /// better-auth#9013.
 #[tokio::test]
+async fn an_own_sign_in_page_gives_way_to_the_sso_of_the_requested_organization() {
+    let own_page = "https://shop.stories.test/sign-in";
+    let customer = Customer::new(json!({"organizations": "required", "sign_in_url": own_page})).await;
+
+    let tab = customer.visit(person("nia")).await;
+    assert_eq!(customer.product.signed_in_to(&tab).await, "acme");
+
+    let without_sso = customer.product.begin(&[("organization", "globex")]).await;
+    assert!(without_sso.url.starts_with(own_page), "{}", without_sso.url);
+}
+
+#[tokio::test]
 async fn a_consultant_in_both_must_sign_in_again() {
     let customer = Customer::new(json!({"organizations": "optional"})).await;
     let Product { client, account, application, .. } = &customer.product;

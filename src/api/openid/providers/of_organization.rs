@@ -128,6 +128,16 @@ impl Scope {
     }
 }
 
+/// Whether the request names an organization with SSO. An application's own sign-in page cannot offer that: see [`needs_click`].
+pub(in crate::openid) fn has_buttons(
+    visit: &Visit<'_>,
+    authorization: &AuthorizationRequest,
+    client: &ClientId,
+) -> Result<bool, Rejection> {
+    let Scope::Only(id) = Scope::of_request(visit, authorization, client)? else { return Ok(false) };
+    Ok(!sso::list_enabled(&visit.view, visit.account, id)?.is_empty())
+}
+
 /// Whether the request has begun elsewhere than on one of our pages. Anybody may have signed up and connected a provider. Without
 /// the user's click, a link to us would lead to that stranger's site, and come back with a session of his choice.
 pub(super) fn needs_click(visit: &Visit<'_>) -> bool {
