@@ -1,7 +1,10 @@
 //! The tab Activity: the user's audit records, in a few kinds that need no knowledge of the console.
 
+use std::time::Duration;
+
 use askama::Template;
 use serde::Deserialize;
+use tokio::time::Instant;
 
 use super::applications::name_of;
 use super::frame::Frame;
@@ -54,16 +57,19 @@ const OMITTED: [&str; 3] = ["session.challenge", "session.refresh", "user.rehash
 /// The most pages of the log that one request reads, and the number of records after which it stops earlier.
 const MAX_READS: usize = 5;
 const ENOUGH: usize = 20;
+/// In a busy account, each read passes over many records of other users. After this time, the page links to the rest.
+const MAX_TIME: Duration = Duration::from_millis(500);
 
 pub(super) async fn show(me: &Me<'_>) -> Answer {
     let Cursor { after } = me.page.call.query()?;
     let (mut shown, mut next) = (Vec::new(), after);
+    let started = Instant::now();
     // Omitted records may fill whole pages of the log.
     for _ in 0..MAX_READS {
         let found = records(me.page, next).await?;
         shown.extend(found.records.into_iter().filter(|record| !OMITTED.contains(&record.action.as_str())));
         next = found.next;
-        if next.is_none() || shown.len() >= ENOUGH {
+        if next.is_none() || shown.len() >= ENOUGH || started.elapsed() > MAX_TIME {
             break;
         }
     }

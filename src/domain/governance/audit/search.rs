@@ -279,6 +279,11 @@ pub fn things(target: &str) -> impl Iterator<Item = String> + '_ {
 
 /// Whether the target contains the complete id: `role/clerk` is not in `role/clerks`.
 fn names(target: &str, id: &str) -> bool {
+    // A search asks this of thousands of records, and nearly all end here.
+    if !target.contains(id.rsplit('/').next().unwrap_or(id)) {
+        return false;
+    }
+
     let id = format!("/{id}/");
     things(target).any(|thing| format!("/{thing}/").contains(&id))
 }
