@@ -3,6 +3,7 @@
 //!
 //! Only with the feature `fuzzing`, which no build of the program has.
 
+mod documents;
 mod provisioning;
 mod scim;
 #[cfg(test)]
@@ -21,7 +22,7 @@ pub fn targets() -> impl Iterator<Item = Target> {
     below.chain(formats).chain(conclave_saml::fuzzing::TARGETS).chain(TARGETS)
 }
 
-const TARGETS: [Target; 14] = [
+const TARGETS: [Target; 17] = [
     ("body", web::body),
     ("json", web::json),
     ("query", web::query),
@@ -36,4 +37,7 @@ const TARGETS: [Target; 14] = [
     ("rate", text::rate),
     ("cron", text::cron),
     ("settings", text::settings),
+    ("condition", documents::condition),
+    ("attributes", documents::attributes),
+    ("theme", documents::theme),
 ];

@@ -7,6 +7,7 @@ use crate::api::rodmena::time as naive_time;
 use crate::clock::{parse_rfc3339, rfc3339};
 use crate::config::{Config, IpRange};
 use crate::domain::audit::search::Pattern;
+use crate::domain::organization::domains;
 use crate::domain::{AccountId, Email, Label, Permission, RoleName, Timestamp, UserId, UserName};
 use crate::rate::Rate;
 
@@ -43,6 +44,9 @@ pub(super) fn name(data: &[u8]) {
         }
         let is_found = Permission::covering(&wanted).any(|covering| covering == permission.as_str());
         assert!(is_found, "{permission} covers {wanted} and is not found");
+    }
+    if let Ok(domain) = domains::parse(text) {
+        assert!(domains::parse(domain.as_str()).as_ref() == Ok(&domain), "a domain has two forms: {text}");
     }
     drop(Pattern::parse(text));
 }

@@ -11,6 +11,8 @@
 
 mod calls;
 mod decision;
+#[cfg(feature = "fuzzing")]
+pub(crate) mod fuzzing;
 mod metrics;
 mod registration;
 mod request;

@@ -60,7 +60,7 @@ pub mod named_principal;
 pub mod nodes;
 pub mod observer;
 pub mod openid;
-mod organizations;
+pub(crate) mod organizations;
 pub(crate) mod outbound;
 pub mod passkeys;
 mod password_hashes;

@@ -8,7 +8,7 @@ mod values;
 use conclave_cluster::fuzzing::{Target, found, must};
 
 /// All of this crate.
-pub const TARGETS: [Target; 15] = [
+pub const TARGETS: [Target; 18] = [
     ("command", stored::command),
     ("row", stored::row),
     ("rules", stored::rules),
@@ -24,6 +24,9 @@ pub const TARGETS: [Target; 15] = [
     ("address", values::address),
     ("duration", values::duration),
     ("s3_response", crate::app::backups::storage::fuzzing::response),
+    ("hook_response", crate::app::hooks::fuzzing::response),
+    ("dns_response", crate::app::organizations::fuzzing::dns_response),
+    ("ldap_replication", crate::app::ldap_source::fuzzing::replication),
 ];
 
 /// The data as text; nothing where it is none.

@@ -12,6 +12,8 @@ mod entries;
 mod failover;
 mod field;
 mod freshness;
+#[cfg(feature = "fuzzing")]
+pub(crate) mod fuzzing;
 mod groups;
 mod health;
 mod mapped;

@@ -133,7 +133,7 @@ fn find_root(root: Option<&Entry>, base: &str) -> String {
 }
 
 /// A header of 16 bytes that begins with the version. Each cursor has an invocation ID and a USN, and from version 2 on a time.
-fn parse_vector(bytes: &[u8]) -> Vec<Counter> {
+pub(super) fn parse_vector(bytes: &[u8]) -> Vec<Counter> {
     let size = match bytes.first() {
         Some(1) => 24,
         Some(2) => 32,
@@ -147,7 +147,7 @@ fn parse_vector(bytes: &[u8]) -> Vec<Counter> {
 }
 
 /// `20270105143300.123456Z#000000#001#000000`: a time, a counter, the ID of the server, and another counter.
-fn parse_csn(text: &str) -> Option<Counter> {
+pub(super) fn parse_csn(text: &str) -> Option<Counter> {
     let mut parts = text.split('#');
     let time = parts.next()?;
     let microseconds: u64 = time.get(15..21)?.parse().ok()?;

@@ -95,7 +95,7 @@ fn is_truncated(response: &[u8]) -> bool {
 }
 
 /// The server has followed any CNAME, so every TXT record among the answers counts.
-fn read_values(query: &Packet<'_>, received: &[u8]) -> Result<Vec<String>, LookupError> {
+pub(super) fn read_values(query: &Packet<'_>, received: &[u8]) -> Result<Vec<String>, LookupError> {
     let response = Packet::parse(received).map_err(io::Error::other)?;
     let names = |packet: &Packet<'_>| -> Vec<String> {
         packet.questions.iter().map(|question| question.qname.to_string().to_ascii_lowercase()).collect()

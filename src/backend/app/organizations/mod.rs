@@ -3,6 +3,8 @@
 
 mod dns;
 mod domains;
+#[cfg(feature = "fuzzing")]
+pub(crate) mod fuzzing;
 
 use super::slots::{Slot, Slots};
 use super::users::MintedKey;
