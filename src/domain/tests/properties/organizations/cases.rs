@@ -15,6 +15,7 @@ use crate::federation::Denial;
 use crate::openid::OpenIdCommand;
 use crate::openid::assurance::Assurance;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
+use crate::openid::options::ClientOption;
 use crate::openid::session::Program;
 use crate::organization::domains::{self, DomainCheck, DomainProof, SUSPENDED_AFTER};
 use crate::organization::{
@@ -349,6 +350,48 @@ fn scim_groups_give_roles_while_the_member_is_active() {
             (world.is_member(ACME, user), world.may_edit(user, &ACME.document())),
             (is_active, is_active)
         );
+    }
+}
+
+#[test]
+fn each_loss_of_a_claimed_role_signs_out_for_good() {
+    type Lose = fn(&mut World) -> Result<Reply, Rejection>;
+    let losses: [(&str, Lose); 5] = [
+        ("own role", |world| {
+            world.run(Change::SetMember { user: id_of(CONSULTANT), grant: grant(&[], false) }.to(ACME.id()))
+        }),
+        ("role of the group", |world| {
+            world.run(Change::SetGroupRoles { group: team(), roles: Vec::new() }.to(ACME.id()))
+        }),
+        ("left the group", |world| {
+            let changes = GroupChanges { remove: vec![id_of(CONSULTANT)], ..Default::default() };
+            world.provision(ACME, Provision::UpdateGroup { group: team(), changes })
+        }),
+        ("deleted group", |world| world.provision(ACME, Provision::DeleteGroup { group: team() })),
+        ("deleted role", |world| world.run(Action::DeleteRole { role: role("viewer") })),
+    ];
+
+    for ((name, lose), has_opted_in) in losses.into_iter().flat_map(|loss| [(loss, false), (loss, true)]) {
+        let mut world = World::new();
+        let settings = vec![ClientSetting::Option(ClientOption::RevokesOnLostClaims(has_opted_in))];
+        world.run(Action::OpenId(OpenIdCommand::UpdateClient { client: client(), settings })).unwrap();
+        let changes =
+            GroupChanges { name: Some(label("Team")), add: vec![id_of(CONSULTANT)], ..Default::default() };
+        world.provision(ACME, Provision::CreateGroup { group: team(), changes }).unwrap();
+        world
+            .run(Change::SetGroupRoles { group: team(), roles: vec![role("viewer")] }.to(ACME.id()))
+            .unwrap();
+
+        let browser = world.sign_in(CONSULTANT).unwrap();
+        let sessions =
+            [ACME, GLOBEX].map(|customer| world.open_application(&browser, Some(customer)).unwrap());
+        lose(&mut world).unwrap();
+        assert!(!tables::REVOCATION_SWEEP.has(&world.rows, account(), &[]), "{name}");
+
+        let regain =
+            Change::SetMember { user: id_of(CONSULTANT), grant: grant(&["editor", "viewer"], false) };
+        assert_eq!(world.run(regain.to(ACME.id())).is_ok(), name != "deleted role");
+        assert_eq!(sessions.map(|id| world.is_live(id)), [!has_opted_in, true], "{name}");
     }
 }
 
