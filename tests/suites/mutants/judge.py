@@ -6,9 +6,11 @@ import re
 import subprocess
 import sys
 import time
+import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import weave
 
@@ -78,8 +80,15 @@ def find_survivors(binary: Binary, cases: list[tuple[weave.Function, weave.Mutan
         return [mutant.name for (_, mutant), survived in zip(cases, pool.map(survives, cases), strict=True) if survived]
 
 
-def main(work: Path) -> int:
+def read_mutants(work: Path) -> list[dict[str, Any]]:
+    """Leaves out the equivalent ones. cargo-mutants would not apply its patterns to the mutants that delete a field."""
+    patterns = tomllib.loads(Path(__file__).with_name("equivalent.toml").read_text())["exclude_re"]
     listed = json.loads((work / "mutants.json").read_text())
+    return [entry for entry in listed if not any(re.search(pattern, entry["name"]) for pattern in patterns)]
+
+
+def main(work: Path) -> int:
+    listed = read_mutants(work)
     packages = {entry["package"] for entry in listed}
     if len(packages) != 1:
         raise SystemExit("name files of exactly one crate")

@@ -21,6 +21,12 @@ GUARDS=(
   src/domain/authentication/factor/{first,gate,provider_mfa,recent,required,sensitive,step_up}.rs
   src/domain/operations/lease/{exemptions,waiting}.rs
   src/domain/operations/restore/revoked.rs
+  src/domain/authorization/decision/{case,inputs}.rs
+  src/domain/authorization/condition/{evaluation,value}.rs
+  src/domain/authentication/hook/lifting.rs
+  src/domain/governance/independence.rs
+  src/domain/identity/organization/{access,authority,confinement,leaving,roles}.rs
+  src/domain/protocols/openid/{claimed,own_page,shared_session}.rs
 )
 suite=$PWD/tests/suites/mutants
 work=$PWD/target/mutants
@@ -30,7 +36,7 @@ cargo mutants --version > /dev/null 2>&1 || cargo install --debug --locked cargo
 
 [ $# -gt 0 ] || set -- "${GUARDS[@]}"
 mkdir -p "$work/sources"
-cargo mutants --workspace --list --json --config "$suite/equivalent.toml" "${@/#/--file=}" > "$work/mutants.json"
+cargo mutants --workspace --list --json "${@/#/--file=}" > "$work/mutants.json"
 git ls-files -z | xargs -0 cp --preserve=timestamps --parents -t "$work/sources"
 
 CARGO_TARGET_DIR=$work/target exec python3 -B "$suite/judge.py" "$work"

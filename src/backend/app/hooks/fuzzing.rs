@@ -25,7 +25,7 @@ pub(crate) fn response(data: &[u8]) {
             }
             Ok(Response::Continue) => found("status 200 continues"),
             Err(message) => {
-                assert!(message.len() < 400 && !message.contains(char::is_control), "{message:?}")
+                assert!(message.len() < 400 && !message.contains(char::is_control), "{message:?}");
             }
         }
     }

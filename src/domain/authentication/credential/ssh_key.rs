@@ -150,6 +150,18 @@ mod tests {
     }
 
     #[test]
+    fn a_key_that_was_revoked_meanwhile_is_dropped() {
+        let before = with(r#"["ssh-rsa AAAAB3N1","ssh-rsa AAAAB3N2"]"#);
+        let after = with(r#"["ssh-rsa AAAAB3N2"]"#);
+        let all = with(r#"["ssh-rsa AAAAB3N1","ssh-rsa AAAAB3N2","ssh-rsa AAAAB3N3"]"#);
+
+        assert_eq!(
+            drop_revoked(&all, &before, &after),
+            Ok(with(r#"["ssh-rsa AAAAB3N2","ssh-rsa AAAAB3N3"]"#))
+        );
+    }
+
+    #[test]
     fn only_keys_are_removed_and_a_comment_makes_no_new_key() {
         let both = with(r#"["ssh-rsa AAAAB3Nz old","note","ssh-rsa AAAAB3N1"]"#);
         let one = with(r#""ssh-rsa AAAAB3Nz new""#);

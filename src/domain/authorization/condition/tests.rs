@@ -11,9 +11,11 @@ use uuid::Uuid;
 use super::*;
 use crate::access_policy::{AccessPolicyCommand, Network};
 use crate::account::NewAccount;
+use crate::authority::Me;
 use crate::binding::{BindingKey, Grantee, Target};
 use crate::decision::search::{self, Paging, SubjectKind};
 use crate::decision::{self, Decision, Facts, Inputs, Properties, Question, TokenFacts};
+use crate::delegation::DelegationCommand;
 use crate::group::{GroupCommand, NewGroup};
 use crate::key::{KeyAlgorithm, NewSigningKey};
 use crate::resource::ResourceCommand;
@@ -253,6 +255,7 @@ fn nothing_is_converted_and_a_missing_value_fails() {
         (json!("2030-01-01T00:00:00Z"), "ge", json!(0), false),
         (json!("a,b"), "in", json!(["a,b", "]"]), true),
         (json!("a"), "in", json!("a"), false),
+        (json!("a"), "in", json!(["b", 1]), false),
         (json!(1), "in", json!(["1", [1], 1.0]), true),
         (json!("a"), "not_in", json!(["b"]), true),
         (json!("a"), "not_in", json!([]), true),
@@ -315,6 +318,7 @@ fn times_networks_roles_and_groups_are_tested() {
         (json!({"path": "now", "op": "le", "value": "2027-01-15T08:00:00Z"}), [true; 3]),
         (json!({"path": "now", "op": "lt", "value": "2027-01-15T09:00:00+01:00"}), [false; 3]),
         (json!({"path": "token.auth_time", "op": "lt", "other": "now"}), [true; 3]),
+        (json!({"path": "token.auth_time", "op": "ge", "value": "2027-01-15T07:59:00Z"}), [true; 3]),
         (json!({"path": "token.auth_time", "op": "ge", "value": NOW.seconds() - 59}), [false; 3]),
         (json!({"path": "context.ip", "op": "in_network", "value": "office"}), [true; 3]),
         (json!({"path": "context.far", "op": "in_network", "value": "office"}), [false; 3]),
@@ -522,8 +526,125 @@ fn long_values_count_toward_the_read_budget() {
 
     let values = json!({"context": {"list": Vec::from_iter(0..10_000)}});
     let inputs = Inputs { charge_rows: |_, rows| CHARGED.set(CHARGED.get() + rows), ..inputs_of(&values) };
+    let question = Question {
+        principal: &person(ANN),
+        permission: &permission("record:write"),
+        resource: Some(&target("record/2")),
+        inputs: &inputs,
+    };
+    decision::decide(world.facts(), question).unwrap();
+
+    // The list is searched once, and compared at four times that cost.
+    assert_eq!(CHARGED.get() / 100, values["context"].to_string().len() * 5 / 16 / 100);
+}
+
+#[test]
+fn many_tests_count_toward_the_read_budget() {
+    thread_local!(static CHARGED: std::cell::Cell<usize> = const { std::cell::Cell::new(0) });
+    let mut world = World::new();
+    let any = json!(vec![vec![json!({"path": "context.a", "op": "absent"}); MAX_TESTS]; MAX_ALTERNATIVES]);
+    for name in ["a", "b", "c"] {
+        world.try_set(name, "record:write", &any).unwrap();
+    }
+
+    let inputs = Inputs { charge_rows: |_, rows| CHARGED.set(CHARGED.get() + rows), ..Inputs::at(NOW) };
     world.decide(ANN, "record:write", "record/2", &inputs);
-    assert!(CHARGED.get() >= 10_000, "{}", CHARGED.get());
+    assert!(CHARGED.get() >= 3 * MAX_TESTS * MAX_ALTERNATIVES);
+}
+
+#[test]
+fn an_explanation_tells_a_wrong_value_from_a_wrong_type_and_a_missing_one() {
+    let mut world = World::new();
+    world.require(&json!({"path": "context.amount", "op": "le", "value": 5}));
+
+    for (amount, expected) in [
+        (json!(5), None),
+        (json!(6), Some((false, false))),
+        (json!("5"), Some((true, false))),
+        (json!(null), Some((false, true))),
+    ] {
+        let question = Question {
+            principal: &person(ANN),
+            permission: &permission("record:write"),
+            resource: Some(&target("record/2")),
+            inputs: &inputs_of(&json!({"context": {"amount": amount}})),
+        };
+        let result = decision::explain(world.facts(), question).unwrap().conditions.remove(0);
+
+        let failed = result.alternatives[0].as_ref();
+        assert_eq!(failed.map(|test| (test.has_wrong_type(), test.missing_path().is_some())), expected);
+        assert_eq!(result.holds(), expected.is_none());
+    }
+}
+
+#[test]
+fn a_draft_counts_as_enforced_and_replaces_only_its_namesake() {
+    let mut world = World::new();
+    world.require(&json!({"group": "team"}));
+
+    for (name, op, expected) in [("rule", "le", true), ("rule", "lt", false), ("other", "le", false)] {
+        let any = json!([[{"path": "now", "op": op, "value": "2027-01-15T08:00:00Z"}]]);
+        let draft = Condition { state: PolicyState::default(), ..parse(name, "record:write", &any).unwrap() };
+        let inputs = Inputs { draft: Some(Arc::new(draft)), ..Inputs::at(NOW) };
+
+        assert_eq!(
+            world.decide(ANN, "record:write", "record/2", &inputs).is_allowed(),
+            expected,
+            "{name} {op}"
+        );
+    }
+}
+
+#[test]
+fn a_token_needs_a_scope_once_that_kind_of_permission_has_any() {
+    let world = World::new();
+    for (scopes, scoped, lacks_required_scope, expected) in [
+        ("record:write", "record:read", false, Decision::Granted),
+        ("record:read", "record:read", false, Decision::InsufficientScope),
+        ("notes:read", "notes:read", false, Decision::Granted),
+        ("record:write", "record:write", true, Decision::InsufficientScope),
+    ] {
+        let (scopes, scoped) = (vec![permission(scopes)], vec![permission(scoped)]);
+        let token = TokenFacts { scopes, scoped, lacks_required_scope, ..TokenFacts::default() };
+        let inputs = Inputs { token: Some(Arc::new(token)), ..Inputs::at(NOW) };
+
+        assert_eq!(world.decide(ANN, "record:write", "record/2", &inputs), expected, "{inputs:?}");
+    }
+}
+
+#[test]
+fn debug_output_has_no_properties() {
+    assert_eq!(format!("{:?}", Properties::new(r#"{"ssn":1}"#)), "Properties(9 bytes)");
+}
+
+#[test]
+fn only_a_member_takes_over_a_user_in_a_group_that_a_condition_tests_for() {
+    let mut world = World::new();
+    world.run(Action::AssignRole { principal: person(ANN), role: RoleName::parse("editor").unwrap() });
+    let outranks =
+        |world: &World| Me::of(&world.rows, acme(), &person(ANN)).unwrap().outrank(&person(BEN)).is_ok();
+    assert!(outranks(&world));
+
+    world.require(&json!({"group": "team"}));
+    assert!(!outranks(&world));
+
+    world.run(Action::Group(GroupCommand::AddMember { group: team(), member: person(ANN) }));
+    assert!(outranks(&world));
+}
+
+#[test]
+fn with_strict_delegation_an_attribute_that_a_condition_reads_counts_like_a_right() {
+    let mut world = World::new();
+    world.run(Action::Delegation(DelegationCommand::SetStrict(true)));
+    world.run(Action::AssignRole { principal: person(ANN), role: RoleName::parse("editor").unwrap() });
+    world.run(Action::Group(GroupCommand::RemoveMember { group: team(), member: person(BEN) }));
+    world.require(&json!({"path": "subject.level", "op": "ge", "value": 3}));
+
+    for (attributes, expected) in [(json!({"desk": 7}), true), (json!({"level": 1}), false)] {
+        world.set_attributes(BEN, &attributes);
+        let ann = person(ANN);
+        assert_eq!(Me::of(&world.rows, acme(), &ann).unwrap().outrank(&person(BEN)).is_ok(), expected);
+    }
 }
 
 fn any_object() -> impl Strategy<Value = Json> {

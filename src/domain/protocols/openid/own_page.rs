@@ -22,8 +22,7 @@ pub const DETAIL: &str = "own sign-in page of ";
 /// # Errors
 /// [`Rejection::Invalid`] for anything else.
 pub fn parse_url(text: &str) -> Result<Label, Rejection> {
-    let is_safe = RedirectUri::parse(text)
-        .is_ok_and(|uri| text.starts_with("https://") || (text.starts_with("http://") && uri.is_loopback()));
+    let is_safe = RedirectUri::parse(text).is_ok_and(|uri| text.starts_with("https://") || uri.is_loopback());
     let rule = "must be an https:// URL without a fragment, of at most 200 characters; http is allowed only on loopback";
     Label::parse(text).ok().filter(|_| is_safe).ok_or_else(|| Rejection::invalid("sign_in_url", rule))
 }
@@ -127,6 +126,7 @@ mod tests {
             "http://localhost.evil.example/",
             "javascript:alert(1)",
             "com.example:/a",
+            "ftp://localhost/",
             "https://a.example/#x",
         ] {
             assert!(parse_url(url).is_err(), "{url}");
@@ -136,6 +136,7 @@ mod tests {
     #[test]
     fn the_origin_has_no_path_and_no_default_port() {
         assert_eq!(origin_of("https://app.example:443/login?to=/a"), "https://app.example");
+        assert_eq!(origin_of("https://a.b/c"), "https://a.b");
         assert_eq!(origin_of("http://localhost:3000?x"), "http://localhost:3000");
     }
 }

@@ -5,6 +5,7 @@
 
 mod cases;
 mod restores;
+mod rules;
 mod world;
 
 use std::collections::BTreeSet;

@@ -109,3 +109,83 @@ fn a_user_whom_a_holder_of_everything_has_created_does_not_make_her_key_independ
         assert_eq!(world.is_self_decided(&reviewed, person(ADMIN)), is_created_by_hire);
     }
 }
+
+#[test]
+fn a_key_that_somebody_else_confirms_is_independent_of_its_creator() {
+    for (confirmer, is_independent) in [(ADMIN, false), (SECOND_ADMIN, true)] {
+        let mut world = World::new();
+        world.add_user(SECOND_ADMIN, &["admin"]);
+        let key = world.add_numbered_service(0, signed_in(ADMIN), &["admin"]);
+        let Actor::SignedIn { principal: robot, .. } = key else { unreachable!() };
+        world.execute(signed_in(confirmer), Action::Credential(CredentialCommand::Confirm(robot))).unwrap();
+        world.start(administrators());
+
+        let decided = world.decide_by(key, &Reviewed::Role(role("admin")), person(ADMIN), Keep);
+        assert_eq!(decided.is_ok(), is_independent);
+    }
+}
+
+#[test]
+fn a_deleted_user_leaves_no_authors_of_her_password() {
+    const HIRE: u8 = 6;
+    let mut world = World::new();
+    world.add_user_by(signed_in(ADMIN), HIRE, &[]);
+    let Principal::User(user) = person(HIRE) else { unreachable!() };
+    let has_authors =
+        |world: &World| tables::TRUSTED_AUTHORS.has(&world.rows, ACCOUNT, user.uuid().as_bytes());
+    assert!(has_authors(&world));
+
+    world.run(Action::DeleteUser { user });
+    assert!(!has_authors(&world));
+}
+
+#[test]
+fn having_created_a_user_casts_no_doubt_on_a_decision_about_an_ordinary_group() {
+    const HIRE: u8 = 6;
+    let mut world = World::new();
+    world.add_user_by(signed_in(ADMIN), HIRE, &[]);
+    world.join(HIRE, 1);
+    world.start(of_teams(&[1]));
+
+    let reviewed = Reviewed::Group(team(1));
+    world.decide_by(signed_in(ADMIN), &reviewed, person(HIRE), Keep).unwrap();
+    assert!(!world.is_self_decided(&reviewed, person(HIRE)));
+}
+
+#[test]
+fn a_colleague_without_the_rights_for_a_decision_is_no_alternative() {
+    let mut world = World::new();
+    let permissions = [Permission::parse("iam:groups:write").unwrap()].into();
+    world.run(Action::CreateRole(NewRole { name: role("groups"), description: None, permissions }));
+    world.add_user(SECOND_ADMIN, &["groups"]);
+    let robot = world.add_service(signed_in(ADMIN), &["admin"]);
+    world.start(administrators());
+
+    let reviewed = Reviewed::Role(role("admin"));
+    world.decide_by(signed_in(ADMIN), &reviewed, robot, Keep).unwrap();
+    assert!(world.is_self_decided(&reviewed, robot));
+}
+
+#[test]
+fn only_a_secret_from_a_holder_of_everything_is_recorded_apart() {
+    let mut world = World::new();
+    let permissions = [Permission::parse("iam:users:write").unwrap()].into();
+    world.run(Action::CreateRole(NewRole { name: role("helper"), description: None, permissions }));
+    world.add_user(SECOND_ADMIN, &["helper"]);
+
+    let email = Some(Email::parse("new@example.com").unwrap());
+    let changes = crate::user::UserChanges { email, ..Default::default() };
+    let set_password =
+        Action::SetPassword { user: user(ANN), password: PasswordHash::new("new".to_owned()), history: 0 };
+    for (by, action, is_recorded) in [
+        (ADMIN, Action::UpdateUser { user: user(ANN), changes }, false),
+        (SECOND_ADMIN, set_password.clone(), false),
+        (ADMIN, set_password, true),
+    ] {
+        world.execute(signed_in(by), action).unwrap();
+        assert_eq!(
+            tables::TRUSTED_AUTHORS.has(&world.rows, ACCOUNT, user(ANN).uuid().as_bytes()),
+            is_recorded
+        );
+    }
+}

@@ -191,11 +191,56 @@ fn a_lasting_grant_ends_sessions_only_where_the_application_asks_for_that() {
 }
 
 #[test]
+fn a_client_without_grants_is_told_only_if_it_exchanges_tokens() {
+    for exchanges_for in [Vec::new(), labels(&["https://api.example"])] {
+        let mut world = with_groups();
+        let mut client = client::find(&world.rows, account(), &orders()).unwrap().unwrap().value;
+        client.grants.clear();
+        client.exchanges_for.clone_from(&exchanges_for);
+        tables::OPENID_CLIENT.put(&mut world.rows, account(), b"orders", &client).unwrap();
+        world.join_for_a_while();
+        world.open(11, GROUPS);
+
+        world.expire_memberships();
+        assert_eq!(world.is_live(11), exchanges_for.is_empty());
+    }
+}
+
+#[test]
+fn only_what_was_claimed_is_marked_and_a_later_session_extends_the_mark() {
+    let mut world = with_groups();
+    world.act(opt_in());
+    world.act(join(OUTER, None));
+    let read_ends = |world: &World| {
+        let marks = tables::CLAIM_MARK.scan(&world.rows, account(), &[], None, 9).unwrap();
+        Vec::from_iter(marks.iter().map(|(_, row)| row.value.expires_at))
+    };
+
+    world.open(11, GROUPS);
+    assert_eq!([OUTER, PROD].map(|id| claimed::is_group_marked(&world.rows, account(), id)), [true, false]);
+    let roles = [deployer(), RoleName::parse("other").unwrap()];
+    assert_eq!(roles.map(|role| claimed::is_role_marked(&world.rows, account(), &role)), [true, false]);
+
+    let first = read_ends(&world);
+    world.now += SECOND;
+    world.open(12, GROUPS);
+    assert_eq!(read_ends(&world), first);
+
+    world.now = first[0].0 - HALF_HOUR;
+    world.sign_in(2, 2);
+    assert!(is_opened(&world.redeem(&world.code(13, 2, GROUPS))));
+    assert!(read_ends(&world).iter().all(|end| *end > first[0]));
+}
+
+#[test]
 fn nothing_is_recorded_beside_an_earlier_release() {
     let mut world = with_groups();
     tables::LEVEL.put(&mut world.rows, &[], &(level::CLAIMED_GRANTS - 1)).unwrap();
     world.join_for_a_while();
     world.open(11, GROUPS);
+
+    let open = sessions::find(&world.rows, account(), session(11)).unwrap().unwrap().value;
+    assert_eq!(claimed::is_recorded(&world.rows, account(), &open, Timestamp(world.now)), Ok(true));
 
     world.act(leave(PROD));
     assert!(world.is_live(11));

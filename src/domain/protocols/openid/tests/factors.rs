@@ -1,11 +1,12 @@
 //! Tests second factors in browser sessions, and what applications learn about them.
 
 use super::*;
-use crate::FactorId;
-use crate::factor::{FactorCommand, Passkey, TotpSecret};
+use crate::factor::{FactorCommand, Passkey, TotpSecret, check_email_code};
+use crate::mail::ConfirmedEmail;
 use crate::openid::session::Factor::{self, Password, Totp};
 use crate::rows::is_row;
 use crate::session::{Factors, First, NewFactor, NewKind, Second, UsedPasskey};
+use crate::{FactorId, Rows as _};
 
 fn phone() -> FactorId {
     FactorId::new(Uuid::from_u128(1))
@@ -174,5 +175,37 @@ fn a_sign_in_is_new_for_less_than_ten_minutes() {
     for (age, is_new) in [(600 * SECOND - 1, true), (600 * SECOND, false)] {
         let now = Timestamp(world.now + age);
         assert_eq!(crate::factor::is_new_sign_in(&world.rows, account(), session(1), now), Ok(is_new));
+    }
+}
+
+#[test]
+fn a_password_stands_for_the_link_of_an_invitation_only_if_both_came_with_the_user() {
+    type Change = fn(&mut World, &mut ConfirmedEmail);
+    let changes: [(Change, bool); 4] = [
+        (|_, _| {}, true),
+        (|_, confirmed| confirmed.at = Timestamp(confirmed.at.0 + 1), false),
+        (
+            |world, _| world.rows.put(&tables::TRUSTED_EMAIL.key(account(), user(2).uuid().as_bytes()), b""),
+            false,
+        ),
+        (
+            |world, _| tables::LEVEL.put(&mut world.rows, &[], &(crate::level::FIRST_PASSKEYS - 1)).unwrap(),
+            false,
+        ),
+    ];
+
+    for (number, (change, is_proved)) in changes.into_iter().enumerate() {
+        let mut world = World::new(Vec::new());
+        world.sign_in(2, 1);
+        let ann = crate::user::existing(&world.rows, account(), user(2)).unwrap();
+        let mut confirmed = ConfirmedEmail { email: ann.email.unwrap(), at: ann.created_at, session: None };
+        change(&mut world, &mut confirmed);
+
+        let key = *user(2).uuid().as_bytes();
+        world.rows.revision = tables::PASSWORD.revision(&world.rows, account(), &key).unwrap();
+        tables::CONFIRMED_EMAIL.put(&mut world.rows, account(), &key, &confirmed).unwrap();
+
+        let checked = check_email_code(&world.rows, account(), (user(2), session(1)), Timestamp(world.now));
+        assert_eq!(checked.is_ok(), is_proved, "{number}");
     }
 }

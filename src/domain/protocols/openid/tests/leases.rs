@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::audit::{Observation, Trail};
+use crate::hook::values::SessionValues;
 use crate::lease::tests::{add_holder, write_waits};
 use crate::lease::waiting_revision;
 use crate::lockout::{RefusedSignIn, Why};
@@ -132,5 +133,22 @@ fn requested_claims_wait_only_for_a_session_that_is_open_already() {
     for (id, is_open) in [(10, true), (11, false)] {
         let key = tables::SESSION_CLAIMS.key(account(), session(id).uuid().as_bytes());
         assert_eq!(write_waits(&world.rows, now, &key, Some(claims.as_slice())), is_open);
+    }
+}
+
+#[test]
+fn the_values_of_hooks_wait_only_while_a_token_could_show_them() {
+    let mut world = leased_world();
+    let now = Timestamp(world.now);
+    let values = SessionValues { by_hook: [].into(), expires_at: now.plus(Lifetime::from_secs(60)) };
+
+    for (id, is_open) in [(10, true), (11, false)] {
+        let key = tables::SESSION_HOOK_VALUES.key(account(), session(id).uuid().as_bytes());
+        assert_eq!(write_waits(&world.rows, now, &key, Some(encode(&values).unwrap().as_slice())), is_open);
+
+        tables::SESSION_HOOK_VALUES
+            .put(&mut world.rows, account(), session(id).uuid().as_bytes(), &values)
+            .unwrap();
+        assert_eq!(write_waits(&world.rows, now, &key, None), is_open);
     }
 }

@@ -154,6 +154,15 @@ fn a_revocation_ends_the_session_and_waits_for_lease_holders() {
 }
 
 #[test]
+fn a_client_opts_in() {
+    let mut world = machine_world();
+    assert!(!shared_session::is_enabled(&world.rows, account(), &orders()));
+
+    world.act(configure(ClientSetting::Option(ClientOption::SharesSessions(true))));
+    assert!(shared_session::is_enabled(&world.rows, account(), &orders()));
+}
+
+#[test]
 fn only_a_valid_secret_opens_a_session() {
     let mut world = shared_world();
     let exchange = Program { subject: Some(session(20)), ..program(21) };

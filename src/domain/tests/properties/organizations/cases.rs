@@ -9,6 +9,7 @@ use crate::audit::by_organization::Index;
 use crate::audit::in_files::Files;
 use crate::audit::search::{InRows, Wanted};
 use crate::audit::{self, Chain, Observation, Trail};
+use crate::delegation::{DelegationCommand, Manages};
 use crate::directory::{GroupChanges, Provision, UserState};
 use crate::end_date::{self, EndDateCommand};
 use crate::federation::Denial;
@@ -382,6 +383,13 @@ fn each_loss_of_a_claimed_role_signs_out_for_good() {
             .run(Change::SetGroupRoles { group: team(), roles: vec![role("viewer")] }.to(ACME.id()))
             .unwrap();
 
+        // With an end date, claims are examined for every client.
+        let (member, expires_at) =
+            (Principal::User(id_of(CONSULTANT)), Some(world.now.plus(Lifetime::from_secs(600))));
+        world
+            .run(Action::EndDate(EndDateCommand::AddMember { group: GLOBEX.id(), member, expires_at }))
+            .unwrap();
+
         let browser = world.sign_in(CONSULTANT).unwrap();
         let sessions =
             [ACME, GLOBEX].map(|customer| world.open_application(&browser, Some(customer)).unwrap());
@@ -590,6 +598,8 @@ fn a_role_on_offer_never_administers_the_account() {
 
     assert!(world.run(Action::UpdateRole { role: role("editor"), changes }).is_err());
     assert!(world.run(Action::Organization(offer)).is_err());
+    let manage = DelegationCommand::SetManages { role: role("editor"), manages: Some(Manages::All) };
+    assert!(world.run(Action::Delegation(manage)).is_err());
     assert_eq!(organization::offered_roles(&world.rows, account()), Ok(vec![role("editor"), role("viewer")]));
 }
 
