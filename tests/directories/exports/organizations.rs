@@ -50,6 +50,10 @@ async fn a_copy_has_the_same_organizations_members_and_roles() {
     target.ask(&world, 0, "DELETE", "/organizations/acme/members/ida").await.is(204);
     let changes = target.ask(&world, 0, "GET", "/export?changes_since_import=true").await.is(200).json;
     assert_eq!([&changes[0]["change"], &changes[0]["name"]], ["organization_removed", "acme"]);
+
+    target.ask(&world, 0, "DELETE", "/organizations/acme").await.is(204);
+    let changes = target.ask(&world, 0, "GET", "/export?changes_since_import=true").await.is(200).json;
+    assert_eq!([&changes[0]["change"], &changes[0]["name"]], ["organization_deleted", "acme"]);
 }
 
 #[tokio::test]

@@ -129,6 +129,11 @@ impl Screen<'_> {
             let detail = format!("The resource of the role {role} is malformed.");
             return self.warn(position, "role_left_out", login, detail);
         };
+        if self.organizations.is_left_out(&on) {
+            let detail = format!("The organization of the role {role} is left out.");
+            return self.warn(position, "role_left_out", login, detail);
+        }
+
         let expires_at =
             binding.expires_at.map(|date| self.app.time_of(&self.app.cluster.view(), Timestamp(date)));
         let batches = match grantee {

@@ -9,6 +9,7 @@ use super::Failure;
 use super::batches::Batches;
 use super::screen::{Screen, record};
 use crate::auth::mint::Mint;
+use crate::domain::binding::Target;
 use crate::domain::import::{Entry, ImportedDomain, ImportedMember, ImportedOrganization, Supplement};
 use crate::domain::openid::assurance::Assurance;
 use crate::domain::organization::{self, NewOrganization, domains};
@@ -20,6 +21,8 @@ use crate::domain::{GroupId, Label, Rejection, Timestamp, level};
 pub(super) struct Organizations {
     /// By the ID at the source.
     ids: BTreeMap<String, GroupId>,
+    /// The IDs at the source of all that the files have, also of those that are left out.
+    listed: BTreeSet<String>,
     slugs: BTreeSet<String>,
     pub(super) definitions: Batches,
     /// They follow the users, and precede the bindings.
@@ -32,11 +35,18 @@ impl Organizations {
     pub(super) fn find_id(&self, at_source: &str) -> Option<GroupId> {
         self.ids.get(at_source).copied()
     }
+
+    /// Whether the resource is an organization that is left out. No removal of a member would reach the roles on it.
+    pub(super) fn is_left_out(&self, resource: &Target) -> bool {
+        let id = organization::id_in(resource).map(|id| id.to_string());
+        id.is_some_and(|id| self.listed.contains(&id) && !self.ids.contains_key(&id))
+    }
 }
 
 impl Screen<'_> {
     pub(super) fn take_organization(&mut self, at_source: &Organization) -> Result<(), Failure> {
         let (position, alias) = (at_source.position, at_source.slug.as_str());
+        self.organizations.listed.insert(at_source.id.clone());
         if self.app.level()? < level::ORGANIZATIONS {
             self.warn(
                 position,
@@ -46,10 +56,6 @@ impl Screen<'_> {
             );
             return Ok(());
         }
-
-        // Also if it is left out: its members must then get no roles on it.
-        let id = self.choose_id(&at_source.id);
-        self.organizations.ids.insert(at_source.id.clone(), id);
 
         let new = match self.parse_organization(at_source) {
             Ok(new) => new,
@@ -73,13 +79,14 @@ impl Screen<'_> {
         if new.slug.as_str() != alias {
             self.warn(position, "slug_changed", alias, format!("Its slug here is `{}`.", new.slug));
         }
-        if self.new.mode.updates && self.organizations.slugs.len() == 1 {
+        if self.new.mode.updates && self.organizations.ids.is_empty() {
             let detail =
                 "An update adds organizations and members, and removes none. Remove those that have left.";
             self.warn(position, "protection_lost", alias, detail.to_owned());
         }
 
         let domains = self.parse_domains(at_source)?;
+        self.organizations.ids.insert(at_source.id.clone(), new.id);
         let entry = Supplement::Organization(Box::new(ImportedOrganization { new, domains }));
         self.organizations.definitions.push(&record(position, Entry::Supplement(entry)), None);
         Ok(())

@@ -87,6 +87,12 @@ pub fn is_slug_free(rows: &dyn Read, account: AccountId, slug: &Slug) -> bool {
     !tables::ORGANIZATION_SLUG.has(rows, account, key) && !tables::RETIRED_SLUG.has(rows, account, key)
 }
 
+/// Those of all deleted organizations. Too slow for `apply`.
+pub(crate) fn list_retired_slugs(rows: &dyn Read, account: AccountId) -> Result<Vec<String>, Rejection> {
+    let all = tables::RETIRED_SLUG.scan(rows, account, &[], None, usize::MAX)?;
+    all.into_iter().map(|(key, _)| String::from_utf8(key).map_err(|_| Rejection::Damaged)).collect()
+}
+
 pub(crate) fn create(context: &mut Context<'_>, new: &NewOrganization) -> Result<Reply, Rejection> {
     let (rows, account) = (&*context.rows, context.account);
     let NewOrganization { id, slug, name, require, attributes, max_members } = new.clone();
@@ -221,14 +227,17 @@ pub(crate) fn purge_page(context: &mut Context<'_>, id: GroupId) -> Result<Posit
 /// Ends the sessions that no longer meet the organization's rules, and sends their logout tokens. They are rejected already.
 ///
 /// A sweep of the account would hold back the changes of all other organizations, so this reads only the members.
-pub(super) fn review_sessions(context: &mut Context<'_>, id: GroupId) -> Result<(), Rejection> {
+pub(crate) fn review_sessions(context: &mut Context<'_>, id: GroupId) -> Result<(), Rejection> {
     purge::begin(context, Purge::OrganizationSessions(id))
 }
 
 /// Rejects a change that would make a session valid again before [`review_sessions`] has reached it.
 pub(super) fn check_no_review(rows: &dyn Read, account: AccountId, id: GroupId) -> Result<(), Rejection> {
-    let pending = Purge::OrganizationSessions(id).pending_since(rows, account)?;
-    pending.map_or(Ok(()), |_| Err(Rejection::RevocationPending))
+    if is_under_review(rows, account, id)? { Err(Rejection::RevocationPending) } else { Ok(()) }
+}
+
+pub(crate) fn is_under_review(rows: &dyn Read, account: AccountId, id: GroupId) -> Result<bool, Rejection> {
+    Ok(Purge::OrganizationSessions(id).pending_since(rows, account)?.is_some())
 }
 
 pub(crate) fn review_page(

@@ -30,7 +30,7 @@ pub struct ChangeSinceImport {
 /// Each kind of change with its name.
 type Changes = Vec<(&'static str, String)>;
 
-/// Visits the changes of all users, then those of all clients.
+/// Visits the changes of all users, then the deleted organizations, then the changes of all clients.
 pub fn visit_changes<E: From<Rejection>>(
     rows: &dyn Read,
     account: AccountId,
@@ -56,6 +56,11 @@ pub fn visit_changes<E: From<Rejection>>(
         }
         Ok(())
     })?;
+
+    for name in organization::lifecycle::list_retired_slugs(rows, account)? {
+        let [source_id, id, login] = Default::default();
+        visit(ChangeSinceImport { kind: "organization_deleted", source_id, id, login, name })?;
+    }
 
     for client in baseline::list_clients(rows, account)? {
         let other_id = baseline::find_client(rows, account, &client)?.and_then(|known| known.source_id);

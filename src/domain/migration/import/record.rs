@@ -172,6 +172,7 @@ impl Record {
         matches!(
             self.entry,
             Entry::Supplement(Supplement::Organization(_) | Supplement::Member(_) | Supplement::Condition(_))
+                | Entry::Binding { grantee: ImportedGrantee::Organization(_), .. }
         )
     }
 
