@@ -127,7 +127,6 @@ async fn a_provider_is_found_by_its_organization_or_domain_and_only_for_applicat
     tab.open(&start).await.says(FORM);
 }
 
-/// better-auth#9013.
 #[tokio::test]
 async fn an_own_sign_in_page_gives_way_to_the_sso_of_the_requested_organization() {
     let own_page = "https://shop.stories.test/sign-in";
@@ -140,6 +139,7 @@ async fn an_own_sign_in_page_gives_way_to_the_sso_of_the_requested_organization(
     assert!(without_sso.url.starts_with(own_page), "{}", without_sso.url);
 }
 
+/// better-auth#9013.
 #[tokio::test]
 async fn a_consultant_in_both_must_sign_in_again() {
     let customer = Customer::new(json!({"organizations": "optional"})).await;

@@ -237,7 +237,8 @@ impl<'a> Basis<'a> {
         }
 
         if let Some(claimed) = self.claimed
-            && !claimed.are_held(rows, account, &self.principal, now)?
+            && let Authenticated::At(signed_in_at) = self.authenticated
+            && !claimed.are_held(rows, account, &self.principal, signed_in_at)?
         {
             return Ok(Some(Lapse::ClaimLost));
         }

@@ -78,13 +78,14 @@ impl ClaimedGrants {
         self.groups.is_empty() && self.roles.is_empty() && self.organization_roles.is_empty()
     }
 
-    /// Whether the principal still has them all, in whatever way.
+    /// Whether the principal still has them all, in whatever way. A binding that has expired since the sign-in still counts: no
+    /// command would store that rejection, so a renewal would undo it.
     pub(crate) fn are_held(
         &self,
         rows: &dyn Read,
         account: AccountId,
         principal: &Principal,
-        now: Timestamp,
+        signed_in_at: Timestamp,
     ) -> Result<bool, Rejection> {
         if self.is_empty() {
             return Ok(true);
@@ -92,7 +93,7 @@ impl ClaimedGrants {
 
         let mut held = BTreeSet::new();
         for id in self.list_organizations() {
-            held.extend(read_organization_roles(rows, account, id, principal, now)?);
+            held.extend(read_organization_roles(rows, account, id, principal, signed_in_at)?);
         }
         if !self.organization_roles.is_subset(&held) {
             return Ok(false);
@@ -184,7 +185,7 @@ impl DatedMembers {
                 tables::LOGOUT_TARGET.scan(context.rows, account, user.uuid().as_bytes(), None, room)?;
             room -= targets.len();
             for (key, _) in targets {
-                record_sign_in(context, &TargetKey::from_bytes(&key).ok_or(Rejection::Damaged)?, &[])?;
+                record_sign_in(context, &TargetKey::from_bytes(&key).ok_or(Rejection::Damaged)?, &[], None)?;
             }
         }
         Ok(())
@@ -211,6 +212,7 @@ pub(crate) fn record(
     };
 
     let recipient = Recipient::of_session(context.rows, context.account, id, &own)?;
+    let organization = recipient.organization;
     let claimed = recipient.find_claimed(context.rows, context.account, &principal, context.at)?;
     if own.claimed.add(&claimed) {
         claimed.mark(context, expires_at)?;
@@ -218,7 +220,7 @@ pub(crate) fn record(
     }
 
     let (Principal::User(user), Some(browser)) = (principal, own.parent) else { return Ok(()) };
-    record_sign_in(context, &TargetKey { user, browser, client: own.client }, &own.scopes)
+    record_sign_in(context, &TargetKey { user, browser, client: own.client }, &own.scopes, organization)
 }
 
 /// Whether new tokens of a session would claim nothing that [`record`] must store.
@@ -248,7 +250,12 @@ pub(super) fn is_role_marked(rows: &dyn Read, account: AccountId, role: &RoleNam
 }
 
 /// The same as [`record`] for the session that the application keeps itself, if it gets logout tokens.
-fn record_sign_in(context: &mut Context<'_>, key: &TargetKey, scopes: &[Label]) -> Result<(), Rejection> {
+fn record_sign_in(
+    context: &mut Context<'_>,
+    key: &TargetKey,
+    scopes: &[Label],
+    organization: Option<GroupId>,
+) -> Result<(), Rejection> {
     let account = context.account;
     let Some(row) = tables::LOGOUT_TARGET.get(context.rows, account, &key.bytes())? else { return Ok(()) };
     let mut target = row.value;
@@ -257,7 +264,6 @@ fn record_sign_in(context: &mut Context<'_>, key: &TargetKey, scopes: &[Label]) 
 
     terms.claims.scopes.extend(scopes.iter().filter(|one| end_date::reveals_grants(one.as_str())).cloned());
     let scopes = terms.claims.scopes.iter().map(Label::as_str).collect();
-    let organization = organization::sessions::of_target(context.rows, account, key)?;
     let recipient = Recipient { client: &key.client, resources: &terms.resources, scopes, organization };
     let claimed = recipient.find_claimed(context.rows, account, &Principal::User(key.user), context.at)?;
     terms.claims.grants.add(&claimed);

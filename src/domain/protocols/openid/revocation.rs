@@ -19,12 +19,15 @@ mod policies;
 
 pub(crate) use listed::ListedReview;
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::guard::Diff;
 use crate::leader_work::{self, Work};
+use crate::organization::lifecycle::review_sessions;
 use crate::rows::tables;
-use crate::{AccountId, Context, Principal, Read, Rejection, Reply, Timestamp, level};
+use crate::{AccountId, Context, GroupId, Principal, Read, Rejection, Reply, Timestamp, level};
 use impact::Impact;
 use lapsed::{Lapsed, Search};
 
@@ -51,6 +54,7 @@ pub(crate) struct Review {
     /// By the rules before the command, and by those after it.
     lapsed: [Lapsed; 2],
     needs_sweep: bool,
+    organizations: BTreeSet<GroupId>,
 }
 
 /// A command reads this many rows for the principals who have lost something. A sweep does the rest.
@@ -60,9 +64,9 @@ impl Review {
     /// Rejects a gain that must wait for a sweep.
     pub(crate) fn of(diff: &Diff<'_>, now: Timestamp) -> Result<Self, Rejection> {
         let is_sweeping = is_sweeping(diff.after, diff.account);
-        let Impact { losses, gains } = Impact::of(diff, is_sweeping)?;
+        let Impact { losses, gains, organizations } = Impact::of(diff, is_sweeping)?;
         if !losses.is_any() && !gains.is_any() {
-            return Ok(Self::default());
+            return Ok(Self { organizations, ..Self::default() });
         }
 
         let before = diff.before();
@@ -73,12 +77,16 @@ impl Review {
 
         let mut current = Search::new(diff.after, diff.account, now)?;
         let is_complete = current.read_principals(&losses.principals, MAX_ROWS)?;
-        Ok(Self { lapsed: [earlier.finish(), current.finish()], needs_sweep: losses.is_wide || !is_complete })
+        let needs_sweep = losses.is_wide || !is_complete;
+        Ok(Self { lapsed: [earlier.finish(), current.finish()], needs_sweep, organizations })
     }
 
     pub(crate) fn store(self, context: &mut Context<'_>) -> Result<(), Rejection> {
         for lapsed in self.lapsed {
             lapsed.store(context)?;
+        }
+        for id in self.organizations {
+            review_sessions(context, id)?;
         }
         if self.needs_sweep { advance(context, Sweep::Targets(None)) } else { Ok(()) }
     }

@@ -23,6 +23,7 @@ use crate::openid::settings::OpenIdSettings;
 use crate::openid::{claimed, options};
 use crate::organization;
 use crate::organization::access::{ClientSettings, Mode};
+use crate::organization::lifecycle::is_under_review;
 use crate::rows::tables;
 use crate::rows::void::Range;
 use crate::{GroupId, Label, Principal, Read, Rejection, RoleName, UserId, group, membership};
@@ -31,10 +32,12 @@ use crate::{GroupId, Label, Principal, Read, Rejection, RoleName, UserId, group,
 pub(super) struct Impact {
     pub(super) losses: Affected,
     pub(super) gains: Affected,
+    /// Those in which many members may have lost a role. Each reviews its own, because a sweep would hold back all others.
+    pub(super) organizations: BTreeSet<GroupId>,
 }
 
 impl Impact {
-    /// Gains matter only while a sweep runs.
+    /// Gains matter only while a sweep runs, or the review of their organization.
     pub(super) fn of(diff: &Diff<'_>, is_sweeping: bool) -> Result<Self, Rejection> {
         let mut impact = Self::default();
         let has_policies = index::has_enforced(diff.after, diff.account)?
@@ -47,7 +50,6 @@ impl Impact {
         if is_restricted || claimed::has_marks(diff.after, diff.account) {
             impact.add_members(diff, is_sweeping)?;
             impact.add_group_rights(diff)?;
-            impact.add_organization_roles(diff)?;
             impact.add_hidden_ranges(diff)?;
         }
         if is_restricted {
@@ -62,6 +64,11 @@ impl Impact {
 
         if !is_sweeping {
             impact.gains = Affected::default();
+        }
+        if organization::groups::are_used(diff.after, diff.account)
+            && claimed::has_marks(diff.after, diff.account)
+        {
+            impact.add_organization_roles(diff, is_sweeping)?;
         }
         Ok(impact)
     }
@@ -130,11 +137,13 @@ impl Impact {
     fn add_hidden_ranges(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
         for range in diff.hidden_ranges()? {
             self.losses.is_wide |= match range {
-                Range::GroupMembers(id) | Range::Bindings(Grantee::Group(id)) => gives_rights(diff, id)?,
+                Range::GroupMembers(id) | Range::Bindings(Grantee::Group(id)) => {
+                    find_owner(diff, id)?.is_none() && gives_rights(diff, id)?
+                }
                 Range::RoleMembers(role) | Range::RoleBindings(role) => {
                     is_used(diff, &named_roles(diff)?, &role)
                 }
-                // No rule counts the roles of a principal on resources.
+                // Of the roles on resources, only those on an organization count: see `add_organization_roles`.
                 Range::Bindings(Grantee::Principal(_)) | Range::TargetBindings(_) => false,
             };
         }
@@ -243,7 +252,7 @@ impl Impact {
         if diff.touches(&tables::GROUP_MEMBER) && organization::groups::are_used(diff.after, diff.account) {
             for change in diff.of(&tables::GROUP_MEMBER)? {
                 let (id, member) = group::parse_member_key(&change.key)?;
-                if find_owner(diff, id)?.is_some_and(|owner| owner == id || has_claimed_roles(diff, owner)) {
+                if organization::groups::owner_of(diff.after, diff.account, id)? == Some(id) {
                     self.side_of(&change).principals.push(member);
                 }
             }
@@ -251,26 +260,44 @@ impl Impact {
         Ok(())
     }
 
-    /// Names the members of a group where it can, because a sweep would hold back all other organizations.
-    fn add_organization_roles(&mut self, diff: &Diff<'_>) -> Result<(), Rejection> {
-        const MAX_NAMED: usize = organization::SIGN_UP_MAX_MEMBERS as usize;
+    /// The rows behind `org_roles`.
+    fn add_organization_roles(&mut self, diff: &Diff<'_>, is_sweeping: bool) -> Result<(), Rejection> {
+        let is_claimed = |id: &GroupId| has_claimed_roles(diff, *id);
+        let mut changes = Vec::new();
 
-        let mut seen = BTreeSet::new();
         for change in diff.of(&tables::BINDING)? {
-            let key = BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
-            if !organization::id_in(&key.on).is_some_and(|id| has_claimed_roles(diff, id)) {
-                continue;
+            let BindingKey { grantee, on, role } =
+                BindingKey::from_bytes(&change.key).ok_or(Rejection::Damaged)?;
+            if let Some(id) = organization::id_in(&on).filter(is_claimed)
+                && claimed::is_role_marked(diff.after, diff.account, &role)
+            {
+                changes.push((id, grantee, change.is_removed()));
             }
-
-            let side = self.side_of(&change);
-            match key.grantee {
-                Grantee::Principal(member) => side.principals.push(member),
-                Grantee::Group(id) if seen.insert((id, change.is_removed())) => {
-                    let members = group::members_of(&diff.before(), diff.account, id, None, MAX_NAMED + 1)?;
-                    side.is_wide |= members.len() > MAX_NAMED;
-                    side.principals.extend(members);
+        }
+        for change in diff.of(&tables::GROUP_MEMBER)? {
+            let (group, member) = group::parse_member_key(&change.key)?;
+            if let Some(id) = find_owner(diff, group)?.filter(is_claimed) {
+                changes.push((id, Grantee::Principal(member), change.is_removed()));
+            }
+        }
+        for range in diff.hidden_ranges()? {
+            let id = match range {
+                Range::TargetBindings(on) => organization::id_in(&on),
+                Range::GroupMembers(id) | Range::Bindings(Grantee::Group(id)) => find_owner(diff, id)?,
+                Range::Bindings(Grantee::Principal(_)) | Range::RoleMembers(_) | Range::RoleBindings(_) => {
+                    None
                 }
-                Grantee::Group(_) => {}
+            };
+            self.organizations.extend(id.filter(is_claimed));
+        }
+
+        for (id, grantee, is_loss) in changes {
+            match (grantee, is_loss) {
+                (Grantee::Principal(member), true) => self.losses.principals.push(member),
+                (Grantee::Group(_), true) => self.organizations.extend([id]),
+                (_, false) if !is_sweeping && !is_under_review(diff.after, diff.account, id)? => {}
+                (Grantee::Principal(member), false) => self.gains.principals.push(member),
+                (Grantee::Group(_), false) => self.gains.is_wide = true,
             }
         }
         Ok(())

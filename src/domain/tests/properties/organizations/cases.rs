@@ -1,14 +1,15 @@
 //! What must happen in the same world, which a property about what must not happen cannot show.
 
 use super::world::{
-    ACME, ANN, CONSULTANT, GLOBEX, GUS, STAFF, STRANGER, World, account, client, describe_user, email, grant,
-    id_of, label, role, session_of, user_of,
+    ACME, ANN, CONSULTANT, Customer, GLOBEX, GUS, STAFF, STRANGER, World, account, client, describe_user,
+    email, grant, id_of, label, role, session_of, user_of,
 };
 use super::{backup, restore, team};
 use crate::audit::by_organization::Index;
 use crate::audit::in_files::Files;
 use crate::audit::search::{InRows, Wanted};
 use crate::audit::{self, Chain, Observation, Trail};
+use crate::binding::{BindingCommand, BindingKey, Grantee};
 use crate::delegation::{DelegationCommand, Manages};
 use crate::directory::{GroupChanges, Provision, UserState};
 use crate::end_date::{self, EndDateCommand};
@@ -23,6 +24,7 @@ use crate::organization::{
     self, Change, MAX_FOUNDED, NewOrganization, OrganizationChanges, OrganizationCommand, invitations,
     members,
 };
+use crate::resource::ResourceCommand;
 use crate::role::RoleChanges;
 use crate::rows::{split_key_of, tables};
 use crate::session::{NewSession, Proof};
@@ -357,7 +359,10 @@ fn scim_groups_give_roles_while_the_member_is_active() {
 #[test]
 fn each_loss_of_a_claimed_role_signs_out_for_good() {
     type Lose = fn(&mut World) -> Result<Reply, Rejection>;
-    let losses: [(&str, Lose); 5] = [
+    let losses: [(&str, Lose); 6] = [
+        ("all bindings", |world| {
+            world.run(Action::Resource(ResourceCommand::delete(organization::target(ACME.id()), true)))
+        }),
         ("own role", |world| {
             world.run(Change::SetMember { user: id_of(CONSULTANT), grant: grant(&[], false) }.to(ACME.id()))
         }),
@@ -372,7 +377,10 @@ fn each_loss_of_a_claimed_role_signs_out_for_good() {
         ("deleted role", |world| world.run(Action::DeleteRole { role: role("viewer") })),
     ];
 
-    for ((name, lose), has_opted_in) in losses.into_iter().flat_map(|loss| [(loss, false), (loss, true)]) {
+    // With pages of one row, ranges are hidden, and the review has not reached her when she gets the roles back.
+    let variants = |loss| [(loss, false, 500), (loss, true, 500), (loss, true, 1)];
+    for ((name, lose), has_opted_in, page) in losses.into_iter().flat_map(variants) {
+        purge::lower_limits(page);
         let mut world = World::new();
         let settings = vec![ClientSetting::Option(ClientOption::RevokesOnLostClaims(has_opted_in))];
         world.run(Action::OpenId(OpenIdCommand::UpdateClient { client: client(), settings })).unwrap();
@@ -394,13 +402,59 @@ fn each_loss_of_a_claimed_role_signs_out_for_good() {
         let sessions =
             [ACME, GLOBEX].map(|customer| world.open_application(&browser, Some(customer)).unwrap());
         lose(&mut world).unwrap();
-        assert!(!tables::REVOCATION_SWEEP.has(&world.rows, account(), &[]), "{name}");
+        assert!(
+            name == "deleted role" || !tables::REVOCATION_SWEEP.has(&world.rows, account(), &[]),
+            "{name}"
+        );
 
         let regain =
             Change::SetMember { user: id_of(CONSULTANT), grant: grant(&["editor", "viewer"], false) };
         assert_eq!(world.run(regain.to(ACME.id())).is_ok(), name != "deleted role");
         assert_eq!(sessions.map(|id| world.is_live(id)), [!has_opted_in, true], "{name}");
     }
+}
+
+#[test]
+fn a_group_gets_a_claimed_role_back_only_after_the_review_of_its_organization() {
+    purge::lower_limits(1);
+    let mut world = World::new();
+    let settings = vec![ClientSetting::Option(ClientOption::RevokesOnLostClaims(true))];
+    world.run(Action::OpenId(OpenIdCommand::UpdateClient { client: client(), settings })).unwrap();
+    let to_all = |customer: Customer| BindingKey {
+        grantee: Grantee::Group(customer.id()),
+        on: organization::target(customer.id()),
+        role: role("viewer"),
+    };
+    world.run(to_all(ACME).create(None).unwrap()).unwrap();
+    let browser = world.sign_in(CONSULTANT).unwrap();
+    let sessions = [ACME, GLOBEX].map(|customer| world.open_application(&browser, Some(customer)).unwrap());
+
+    world.run(Action::Binding(BindingCommand::Delete { key: to_all(ACME) })).unwrap();
+    assert_eq!(world.run(to_all(ACME).create(None).unwrap()), Err(Rejection::RevocationPending));
+    world.run(to_all(GLOBEX).create(None).unwrap()).unwrap();
+
+    world.finish_jobs();
+    world.run(to_all(ACME).create(None).unwrap()).unwrap();
+    assert_eq!(sessions.map(|id| world.is_live(id)), [false, true]);
+}
+
+#[test]
+fn the_expiry_of_a_claimed_role_rejects_no_session_that_a_renewal_would_revive() {
+    let mut world = World::new();
+    let settings = vec![ClientSetting::Option(ClientOption::RevokesOnLostClaims(true))];
+    world.run(Action::OpenId(OpenIdCommand::UpdateClient { client: client(), settings })).unwrap();
+    let grantee = Grantee::Principal(Principal::User(id_of(CONSULTANT)));
+    let key = BindingKey { grantee, on: organization::target(ACME.id()), role: role("viewer") };
+    let end = world.now.plus(Lifetime::from_secs(60));
+    world.run(key.clone().create(Some(end)).unwrap()).unwrap();
+    let browser = world.sign_in(CONSULTANT).unwrap();
+    let session = world.open_application(&browser, Some(ACME)).unwrap();
+
+    world.now = end;
+    assert!(world.is_live(session));
+
+    world.run(Action::Binding(BindingCommand::Delete { key })).unwrap();
+    assert!(!world.is_live(session));
 }
 
 #[test]
