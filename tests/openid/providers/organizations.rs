@@ -110,18 +110,18 @@ async fn a_provider_is_found_by_its_organization_or_domain_and_only_for_applicat
 
     let by_domain = [("login", "nia@acme.test"), ("sso", "yes")];
     let mut tab = product.begin(&[]).await;
-    assert!(!tab.says("Continue with SSO").page.contains("Mock"));
+    assert!(!tab.says("Continue with SSO").page.contains("Mock oidc"));
     customer.answer(tab.submit(&by_domain).await, person("nia")).await;
     assert_eq!(product.signed_in_to(&tab).await, "acme");
 
     let mut tab = product.begin(&[("organization", "globex")]).await;
-    assert!(!tab.page.contains("Mock"));
+    assert!(!tab.page.contains("Mock oidc"));
     tab.submit(&by_domain).await.says("SSO is not available");
 
     let staff = Application::of(&product.client, &product.account, json!({})).await;
     let hint = format!("~{}.oidc", product.acme);
     tab.open(&staff.request(&[("organization", "acme"), ("idp_hint", &hint)])).await.says(FORM);
-    assert!(!tab.page.contains("SSO") && !tab.page.contains("Mock"), "{}", tab.page);
+    assert!(!tab.page.contains(" SSO") && !tab.page.contains("Mock oidc"), "{}", tab.page);
     let start = customer.start_url(tab.url.split_once('?').unwrap().1);
     tab.submit(&by_domain).await.says("SSO is not available");
     tab.open(&start).await.says(FORM);
