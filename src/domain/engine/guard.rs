@@ -104,6 +104,27 @@ pub(crate) fn run<T>(
     Ok(result)
 }
 
+/// Lets `read` see two states of an account as if one command lay between them.
+#[cfg(test)]
+pub(crate) fn compare<T>(
+    [before, after]: [&crate::testing::MemoryRows; 2],
+    account: AccountId,
+    read: impl FnOnce(&Diff<'_>) -> T,
+) -> T {
+    use crate::Rows as _;
+
+    let mut rows = before.clone();
+    let mut journal = Journal::new(&mut rows, account, level::LEVEL);
+    for key in before.rows.keys().filter(|key| !after.rows.contains_key(*key)) {
+        journal.delete(key);
+    }
+    for (key, row) in after.rows.iter().filter(|(key, row)| before.rows.get(*key) != Some(row)) {
+        journal.put(key, &row.value);
+    }
+
+    read(&journal.diff())
+}
+
 /// Runs `write`, and only the guard that can reject a loss. For one part of a command whose other parts go on.
 pub(crate) fn keep_administrator<T>(
     context: &mut Context<'_>,

@@ -26,7 +26,7 @@ GUARDS=(
   src/domain/authentication/hook/lifting.rs
   src/domain/governance/independence.rs
   src/domain/identity/organization/{access,authority,confinement,leaving,roles}.rs
-  src/domain/protocols/openid/{claimed,own_page,shared_session}.rs
+  src/domain/protocols/openid/{claimed,own_page,revocation/impact,shared_session}.rs
 )
 suite=$PWD/tests/suites/mutants
 work=$PWD/target/mutants

@@ -125,3 +125,6 @@ impl Written {
         Record { detail: record.detail(cause).to_owned(), action: record.action, target: record.target }
     }
 }
+
+#[cfg(test)]
+mod tests;

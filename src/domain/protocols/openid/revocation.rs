@@ -151,3 +151,18 @@ fn advance(context: &mut Context<'_>, sweep: Sweep) -> Result<(), Rejection> {
     tables::REVOCATION_SWEEP.set(context.rows, context.account, &[], rest.as_ref())?;
     leader_work::set(context.rows, context.account, Work::Revocations, rest.is_some())
 }
+
+/// Who may have lost access between two states, and who may have gained some: `nobody`, `some` or `many`.
+#[cfg(test)]
+pub(crate) fn describe_impact(
+    states: [&crate::testing::MemoryRows; 2],
+    account: AccountId,
+) -> [&'static str; 2] {
+    let impact = crate::guard::compare(states, account, |diff| Impact::of(diff, true)).unwrap();
+
+    [impact.losses, impact.gains].map(|affected| match (affected.is_wide, affected.is_any()) {
+        (true, _) => "many",
+        (false, true) => "some",
+        (false, false) => "nobody",
+    })
+}

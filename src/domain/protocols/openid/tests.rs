@@ -6,6 +6,7 @@ mod clients;
 mod factors;
 mod failures;
 mod hooks;
+mod impact;
 mod lapses;
 mod leases;
 mod logouts;

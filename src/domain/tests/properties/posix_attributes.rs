@@ -17,7 +17,7 @@ use crate::openid::OpenIdCommand;
 use crate::openid::access::AccessChanges;
 use crate::openid::client::{ClientId, ClientSetting, ClientType, NewClient};
 use crate::openid::options::ClientOption;
-use crate::rows::tables;
+use crate::rows::{is_row, tables};
 use crate::user::UserCommand;
 use crate::user::attributes::{self, Attributes};
 use crate::{Action, Actor, Command, Label, Origin, PasswordHash, Principal, Rejection, Reply, level};
@@ -263,6 +263,20 @@ fn a_recovery_revokes_keys_from_the_new_level_on() {
     set_level(&mut world, level::LEVEL);
     recover(&mut world, ANN);
     assert!(keys(&world, ANN).is_empty());
+}
+
+#[test]
+fn a_restore_beside_an_earlier_release_treats_keys_like_other_attributes() {
+    let mut world = company();
+    set_level(&mut world, level::POSIX_ATTRIBUTES - 1);
+    set(&mut world, ANN, &with_keys(&[OLD_KEY]));
+    let mut saved = backup(&world.rows, account(0));
+    saved.retain(|row| is_row(&row.key, &row.value, level::POSIX_ATTRIBUTES - 1));
+
+    set(&mut world, ANN, "{}");
+    restore(&mut world.rows, world.at, account(0), &saved).unwrap();
+
+    assert_eq!(ssh_key::list(&attributes::of(&world.rows, account(0), user(ANN)).unwrap()).len(), 1);
 }
 
 #[test]

@@ -1,7 +1,13 @@
 //! Tests who counts as controlling the providers, the directories and the password source of `default`.
 
+use uuid::Uuid;
+
 use super::runner::Runner;
 use crate::credential::origin::sources;
+use crate::effective::Grantor;
+use crate::federation::{Provider, ProviderId};
+use crate::rows::tables;
+use crate::{Context, GroupId, guard};
 
 /// Boss is an operator, and Mal only holds `*`.
 fn start() -> Runner {
@@ -43,6 +49,23 @@ fn whoever_changes_one_source_is_an_author_of_what_comes_through_any() {
         runner.play(SET_PASSWORD_THROUGH_PROVIDER);
         assert_eq!(read_password_after_promotion(&mut runner), password, "{line}");
     }
+}
+
+#[test]
+fn the_provider_of_an_organization_is_no_source() {
+    let mut runner = start();
+    runner.play("[boss b1] create-provider old -> Done");
+    let (_, row) = tables::PROVIDER.scan(&runner.rows, runner.account, &[], None, 1).unwrap().remove(0);
+    let id = ProviderId::of_organization(GroupId::new(Uuid::from_u128(1)), "sso").unwrap();
+    let provider = Provider { id, ..row.value };
+
+    let create = |context: &mut Context<'_>| {
+        tables::PROVIDER.put(context.rows, context.account, provider.id.as_str().as_bytes(), &provider)
+    };
+    runner.call("mal", |context| guard::run(context, &Grantor::of_caller(context), create)).unwrap();
+
+    runner.play(SET_PASSWORD_THROUGH_PROVIDER);
+    assert_eq!(read_password_after_promotion(&mut runner), "own");
 }
 
 #[test]

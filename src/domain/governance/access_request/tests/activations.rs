@@ -8,9 +8,10 @@ use crate::mail::invitation::profile::Profile;
 use crate::mail::invitation::{self, Invitation};
 use crate::mail::link::LinkCommand;
 use crate::role::RoleChanges;
+use crate::rows::tables;
 use crate::user::UserChanges;
 use crate::user::deletion::DeletionCommand;
-use crate::{FactorId, session};
+use crate::{FactorId, level, session};
 
 const INVITED: UserId = UserId::new(Uuid::from_u128(5));
 const WEAK: SessionId = SessionId::new(Uuid::from_u128(200));
@@ -111,6 +112,18 @@ fn an_address_that_the_password_alone_has_chosen_needs_the_confirmation_too() {
 }
 
 #[test]
+fn a_user_who_sends_her_present_address_again_needs_no_confirmation() {
+    let mut world = with_strict_mfa(true);
+    let email = user::existing(&world.rows, acme(), ANN).unwrap().email;
+    world.sign_in_by_password(WEAK);
+
+    let changes = UserChanges { email, ..UserChanges::default() };
+    world.send_weakly(Action::UpdateUser { user: ANN, changes }).unwrap();
+
+    assert!(!unconfirmed::is_unconfirmed(&world.rows, acme(), ANN));
+}
+
+#[test]
 fn strictly_activated_rights_reach_no_session_without_mfa() {
     for is_strict in [false, true] {
         let mut world = with_strict_mfa(is_strict);
@@ -191,6 +204,21 @@ fn an_invitation_outlasts_its_activation_but_not_the_eligibility() {
             assert_eq!(authority::holds(&world.rows, acme(), &Principal::User(INVITED), "*"), Ok(true));
             assert!(user::find_password(&world.rows, acme(), INVITED).unwrap().is_some());
         }
+    }
+}
+
+#[test]
+fn an_author_keeps_the_rights_of_an_ended_activation_from_their_level_on() {
+    let mut world = with_strict_mfa(false);
+    let request = world.request(ANN, ADMINS).unwrap();
+    let created_at = world.now;
+    world.cancel(request).unwrap();
+
+    for (level, has_rights) in [(level::ELIGIBLE_AUTHORS - 1, false), (level::ELIGIBLE_AUTHORS, true)] {
+        tables::LEVEL.put(&mut world.rows, &[], &level).unwrap();
+        let author = authority::Me::of_author(&world.rows, acme(), &MEMBER, created_at).unwrap();
+
+        assert_eq!(author.holds("*"), Ok(has_rights));
     }
 }
 

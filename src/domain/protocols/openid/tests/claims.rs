@@ -162,11 +162,41 @@ fn an_application_with_its_own_session_hears_only_of_what_it_can_know() {
             world.act(join(PROD, None));
         }
         world.open(11, GROUPS);
-        world.now += 100 * HALF_HOUR;
+        // The next command runs at the very moment when the session expires.
+        world.now =
+            sessions::find(&world.rows, account(), session(11)).unwrap().unwrap().value.expires_at.0 - 1;
 
         world.join_for_a_while();
         world.expire_memberships();
         assert_eq!(world.deliver().len(), usize::from(is_member_at_sign_in));
+    }
+}
+
+#[test]
+fn the_new_dates_of_one_command_reach_a_limited_number_of_sessions_and_sign_ins() {
+    let root = Principal::User(user(1));
+    for (sessions, sign_ins, is_reached) in [(500, 500, true), (1_000, 1_000, false)] {
+        let mut world = with_groups();
+        world.act(Action::Group(GroupCommand::AddMember { group: PROD, member: root }));
+        world.open(11, GROUPS);
+
+        let sign_in = tables::LOGOUT_TARGET.get(&world.rows, account(), &target(1).bytes()).unwrap().unwrap();
+        for id in (100..100 + sessions).map(session) {
+            let key = [root.key().as_slice(), id.uuid().as_bytes()].concat();
+            tables::PRINCIPAL_SESSION.put(&mut world.rows, account(), &key, &()).unwrap();
+        }
+        for browser in 100..100 + sign_ins {
+            let mut key = target(browser);
+            key.user = user(1);
+            tables::LOGOUT_TARGET.put(&mut world.rows, account(), &key.bytes(), &sign_in.value).unwrap();
+        }
+
+        let expires_at = Some(Timestamp(world.now + HALF_HOUR));
+        let date = |member| Action::EndDate(EndDateCommand::AddMember { group: PROD, member, expires_at });
+        world.act(Action::Transaction(vec![date(root), date(ANN)]));
+
+        world.expire_memberships();
+        assert_eq!(world.is_live(11), !is_reached);
     }
 }
 
@@ -244,6 +274,18 @@ fn nothing_is_recorded_beside_an_earlier_release() {
 
     world.act(leave(PROD));
     assert!(world.is_live(11));
+}
+
+#[test]
+fn a_new_date_reaches_no_sign_in_below_its_level() {
+    let mut world = with_groups();
+    world.act(join(PROD, None));
+    world.open(11, GROUPS);
+    tables::LEVEL.put(&mut world.rows, &[], &(level::CLAIMED_GRANTS - 1)).unwrap();
+
+    world.join_for_a_while();
+
+    assert!(!claimed::has_marks(&world.rows, account()));
 }
 
 #[derive(Clone, Copy, Debug)]

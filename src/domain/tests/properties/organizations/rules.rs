@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::team;
 use super::world::{
     ACME, ANN, CONSULTANT, Customer, GLOBEX, GUS, STAFF, STRANGER, World, account, client, describe_user,
     email, grant, id_of, label, role, session_of, user_of,
@@ -12,8 +13,11 @@ use crate::decision::{self, Decision, Facts, Inputs, Question, TokenFacts};
 use crate::directory::Provision;
 use crate::factor::{FactorCommand, TotpSecret};
 use crate::mail::ConfirmedEmail;
+use crate::membership::Membership;
 use crate::openid::OpenIdCommand;
+use crate::openid::claimed::ClaimMark;
 use crate::openid::client::ClientId;
+use crate::openid::revocation::describe_impact;
 use crate::organization::access::{self, Mode};
 use crate::organization::{
     self, Change, OrganizationChanges, OrganizationCommand, authority, confinement, invitations, leaving,
@@ -27,6 +31,7 @@ use crate::user::UserCommand;
 use crate::user::attributes::Attributes;
 use crate::{
     Action, Actor, FactorId, GroupId, PasswordHash, Permission, Principal, Rejection, SecretHash, UserId,
+    group,
 };
 
 const NEW: &str = "new@acme.example";
@@ -301,4 +306,31 @@ fn a_deleted_role_is_no_longer_on_offer() {
 fn the_modes_of_clients_have_their_names_in_the_api() {
     assert_eq!(["off", "optional", "required"].map(Mode::named), Mode::ALL.map(Some));
     assert_eq!(access::list_clients(&World::new().rows, account()), Ok(vec![client()]));
+}
+
+#[test]
+fn a_member_is_reviewed_when_she_leaves_and_when_she_loses_a_group_behind_claimed_roles() {
+    let member = Principal::User(id_of(CONSULTANT));
+    let mut world = World::new();
+    tables::GROUP_OWNER.put(&mut world.rows, account(), team().uuid().as_bytes(), &ACME.id()).unwrap();
+    let membership = Membership { since: world.now };
+    tables::GROUP_MEMBER
+        .put(&mut world.rows, account(), &group::member_key(team(), &member), &membership)
+        .unwrap();
+
+    for (left, claimed, losses) in
+        [(ACME.id(), None, "some"), (team(), Some(ACME), "some"), (team(), Some(GLOBEX), "nobody")]
+    {
+        let mut before = world.rows.clone();
+        if let Some(customer) = claimed {
+            let key = [b"g".as_slice(), customer.id().uuid().as_bytes()].concat();
+            tables::CLAIM_MARK
+                .put(&mut before, account(), &key, &ClaimMark { expires_at: world.now })
+                .unwrap();
+        }
+        let mut after = before.clone();
+        tables::GROUP_MEMBER.delete(&mut after, account(), &group::member_key(left, &member));
+
+        assert_eq!(describe_impact([&before, &after], account()), [losses, "nobody"]);
+    }
 }
