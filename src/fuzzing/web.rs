@@ -103,10 +103,11 @@ pub(super) fn path(data: &[u8]) {
         Ok((route, parameters)) => {
             assert!(route.method == method.as_str(), "{method} is taken for {}", route.name);
             for (name, value) in parameters {
-                // A slash belongs to a name only where it is encoded.
+                // A slash belongs to a name only where it is encoded, or after one of these prefixes.
+                let rest = ["by-id/", "by-name/"].iter().find_map(|prefix| value.strip_prefix(prefix));
                 let may_have_slash = uri.path().to_ascii_lowercase().contains("%2f");
                 let is_plain = !value.is_empty()
-                    && (may_have_slash || !value.contains('/'))
+                    && (may_have_slash || !rest.unwrap_or(&value).contains('/'))
                     && !value.chars().any(char::is_control);
                 assert!(is_plain, "{name} is {value:?} in {uri}");
             }
